@@ -2,7 +2,8 @@
 //
 // A definition names one as "built.internal/shop/web@sha256:HEX". All services
 // of a project share one repository, and so their layers. The masters therefore
-// know that image by the key "shop@sha256:HEX".
+// know that image by the key "shop@sha256:HEX". Its tags there are "HEX", and
+// "HEX-FINGERPRINT" for each state of the sources that is known to give it.
 
 #ifndef QUORATE_CORE_WIRE_BUILT_IMAGES_H_
 #define QUORATE_CORE_WIRE_BUILT_IMAGES_H_
@@ -31,6 +32,12 @@ inline constexpr size_t kImagePartBytes = 4 << 20;
 
 inline bool IsImageDigest(absl::string_view text) {
   return absl::ConsumePrefix(&text, "sha256:") && text.size() == 64 &&
+         text.find_first_not_of("0123456789abcdef") == text.npos;
+}
+
+// The fingerprint of the sources that an image was built from.
+inline bool IsSourceFingerprint(absl::string_view text) {
+  return text.size() == 40 &&
          text.find_first_not_of("0123456789abcdef") == text.npos;
 }
 

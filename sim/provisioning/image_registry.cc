@@ -66,13 +66,12 @@ class ImageRegistry final : public master::RegistryProgram {
   static std::string DigestOf(const std::string& bytes) {
     return "sha256:" + absl::BytesToHexString(auth::Sha256(bytes));
   }
-  static http::Response List(const char* key, const auto& map, size_t skip) {
+  static http::Response List(const char* key, const auto& map) {
     return http::Response::Json(absl::StrCat(
         "{\"", key, "\":[",
         absl::StrJoin(map, ",",
-                      [skip](std::string* out, const auto& each) {
-                        absl::StrAppend(out, "\"", each.first.substr(skip),
-                                        "\"");
+                      [](std::string* out, const auto& each) {
+                        absl::StrAppend(out, "\"", each.first, "\"");
                       }),
         "]}"));
   }
@@ -80,15 +79,18 @@ class ImageRegistry final : public master::RegistryProgram {
   http::Response Serve(const http::Request& request) {
     const std::vector<std::string> parts =
         absl::StrSplit(request.path.substr(address_.prefix.size() + 1), '/');
-    if (parts[0] == "_catalog") return List("repositories", disk_, 0);
+    if (parts[0] == "_catalog") return List("repositories", disk_);
     Remote::Repository& repository = disk_[parts[0]];
-    if (parts[1] == "tags") return List("tags", repository.manifests, 7);
+    if (parts[1] == "tags") return List("tags", repository.tags);
     if (parts[2] == "uploads") return Upload(request, parts[3], repository);
-    if (request.method == "PUT") return PutManifest(request.body, repository);
+    if (request.method == "PUT")
+      return PutManifest(parts[2], request.body, repository);
     auto& files = parts[1] == "blobs" ? repository.blobs : repository.manifests;
     if (!files.contains(parts[2])) return {.status = 404};
     if (request.method == "DELETE") {
       files.erase(parts[2]);
+      std::erase_if(repository.tags,
+                    [&](const auto& tag) { return tag.second == parts[2]; });
       return {.status = 202};
     }
     // Simulated blobs are smaller than any range.
@@ -109,7 +111,8 @@ class ImageRegistry final : public master::RegistryProgram {
     return {.status = 201};
   }
 
-  static http::Response PutManifest(const std::string& text,
+  static http::Response PutManifest(const std::string& tag,
+                                    const std::string& text,
                                     Remote::Repository& repository) {
     const json::Value manifest = json::Parse(text).value();
     json::Value::Array blobs = manifest["layers"].items();
@@ -121,7 +124,10 @@ class ImageRegistry final : public master::RegistryProgram {
       errors.push_back(R"({"code":"MANIFEST_BLOB_UNKNOWN","detail":")" +
                        digest + "\"}");
     }
-    if (errors.empty()) repository.manifests[DigestOf(text)] = text;
+    if (errors.empty()) {
+      repository.manifests[DigestOf(text)] = text;
+      repository.tags[tag] = DigestOf(text);
+    }
     return {.status = errors.empty() ? 201 : 400,
             .body = "{\"errors\":[" + absl::StrJoin(errors, ",") + "]}"};
   }

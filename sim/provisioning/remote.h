@@ -39,6 +39,7 @@ struct Remote {
   struct Repository {
     std::map<std::string, std::string> manifests;
     std::map<std::string, std::string> blobs;
+    std::map<std::string, std::string> tags = {};  // The digest of each.
   };
   using Repositories = std::map<std::string, Repository>;  // By project.
 

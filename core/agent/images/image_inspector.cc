@@ -213,6 +213,8 @@ void ImageInspector::Finish(Lookup& lookup, ImageFacts::State state,
                             absl::string_view message) {
   --running_;
   lookup.facts.set_state(state);
+  if (state == ImageFacts::FOREIGN)
+    lookup.facts.set_host_platform("linux/" + backend_.Architecture());
   if (!message.empty())
     lookup.facts.set_message(
         std::string(message.substr(0, kMaxLookupMessageBytes)));

@@ -1,14 +1,19 @@
 #include "core/cli/commands/compose_builds.h"
 
 #include <algorithm>
+#include <map>
+#include <ranges>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/cli/commands/image_upload.h"
+#include "core/cli/commands/project_images.h"
+#include "core/cli/compose/builders.h"
 #include "core/cli/compose/names.h"
+#include "core/cli/table.h"
 #include "core/client/projects.h"
 #include "core/wire/built_images.h"
-#include "io/status_macros.h"
 
 namespace quorate::cli::commands {
 
@@ -109,15 +114,6 @@ bool ComposeBuilds::KeepsDeployedImage(const std::string& repository) {
   return options_.built.contains(repository);
 }
 
-absl::StatusOr<std::string> ComposeBuilds::Build(const std::string& repository,
-                                                 const compose::Build& build) {
-  if (options_.registry != wire::kBuiltRegistry)
-    return session_.shell().BuildAndPush(builder_, repository, build);
-  ASSIGN_OR_RETURN(const ExportedImage image, session_.shell().BuildAndExport(
-                                                  builder_, repository, build));
-  return UploadImage(session_, repository, image);
-}
-
 void ComposeBuilds::Run(const compose::Translation& translation, bool dry_run) {
   const std::vector<std::string>& order = translation.build_order;
   for (const std::string& repository : order) {
@@ -128,20 +124,44 @@ void ComposeBuilds::Run(const compose::Translation& translation, bool dry_run) {
   }
   // The last image is the service's own, and the others are its bases.
   if (order.empty() || KeepsDeployedImage(order.back())) return;
-  for (const std::string& repository : order) {
-    session_.Progress((dry_run ? "would build and push " : "build and push ") +
-                      repository);
-    if (dry_run) continue;
-    const auto image = Build(repository, translation.builds.at(repository));
-    if (!image.ok())
-      session_.Fail(absl::StrCat("cannot build ", repository, ": ",
-                                 image.status().message()));
-    options_.built[repository] = *image;
-  }
-  if (dry_run)
-    session_.Progress(
+  if (dry_run) {
+    for (const std::string& repository : order)
+      session_.Progress("would build and push " + repository);
+    return session_.Progress(
         "a dry run builds nothing, so it cannot tell whether the sources have "
         "changed; the plan assumes that they have not");
+  }
+  ProjectImages images(session_, options_, builder_, translation.builds);
+  for (const std::string& repository : order)
+    options_.built[repository] = images.Provide(repository);
+  has_built_ = true;
+}
+
+bool ComposeBuilds::RebuildForHosts(const compose::Translation& translation) {
+  if (!std::exchange(has_built_, false)) return false;
+  auto builds = translation.builds;
+  std::map<std::string, std::string> platforms;  // By repository.
+  std::vector<std::string> order;
+  // An image passes its platform on to its bases, which precede it.
+  for (const std::string& repository :
+       std::views::reverse(translation.build_order)) {
+    compose::Build& build = builds.at(repository);
+    std::string& platform = platforms[repository];
+    const auto answer = options_.images.find(options_.built[repository]);
+    if (platform.empty() && answer != options_.images.end())
+      platform = answer->second.host_platform;
+    if (platform.empty() || NamesPlatform(build)) continue;
+    session_.Progress(Printable(
+        absl::StrCat("the hosts need ", repository, " for ", platform)));
+    build.host_platform = platform;
+    for (const std::string& base : build.bases) platforms[base] = platform;
+    order.insert(order.begin(), repository);
+  }
+  if (order.empty()) return false;
+  ProjectImages images(session_, options_, builder_, std::move(builds));
+  for (const std::string& repository : order)
+    options_.built[repository] = images.Provide(repository);
+  return true;
 }
 
 }  // namespace quorate::cli::commands

@@ -34,6 +34,9 @@ class ComposeBuilds {
   void BuildLocalNames();
   // A dry run builds nothing, and assumes that the images have not changed.
   void Run(const compose::Translation& translation, bool dry_run);
+  // Follows the lookup of the new images, and builds those again that are for
+  // another architecture than the hosts'. Returns whether there were any.
+  bool RebuildForHosts(const compose::Translation& translation);
 
  private:
   // Empty unless `image` is the result of a build of this project.
@@ -41,8 +44,6 @@ class ComposeBuilds {
                          const json::Value& origin) const;
   std::string RememberedRegistry();
   bool KeepsDeployedImage(const std::string& repository);
-  absl::StatusOr<std::string> Build(const std::string& repository,
-                                    const compose::Build& build);
 
   Session& session_;
   const compose::Project& project_;
@@ -51,6 +52,7 @@ class ComposeBuilds {
   std::string registry_;
   std::string builder_;
   std::string kept_service_;
+  bool has_built_ = false;
 };
 
 }  // namespace quorate::cli::commands

@@ -370,6 +370,10 @@ std::vector<Definition> ComposeDeploy::Definitions() {
   // An image can settle an error, such as a route without a port.
   if (!print_ && !translation_.image_questions.empty()) {
     LookUpImages(session_, group, translation_, dry_run_, options_);
+    if (builds_.RebuildForHosts(translation_)) {
+      translate();
+      LookUpImages(session_, group, translation_, dry_run_, options_);
+    }
     builds_.BuildLocalNames();
     translate();
   }

@@ -39,6 +39,7 @@ struct LookupResult {
   std::vector<std::string> agent_ids;
   std::vector<std::string> missing;  // Host paths that no agent has.
   std::string summary;
+  std::string host_platform;
 
   void Read(const client::Field& in) {
     in.Required("name", name);
@@ -48,6 +49,7 @@ struct LookupResult {
     in.Optional("agentIds", agent_ids);
     in.Optional("missing", missing);
     in.Optional("summary", summary);
+    in.Optional("hostPlatform", host_platform);
   }
 };
 
@@ -179,6 +181,7 @@ void LookUpImages(Session& session, const std::string& group,
                                         draft.image_questions)) {
     compose::ImageAnswer& answer = options.images[each.name];
     answer.image = marathon::DecodeResolvedImage(each.label);
+    answer.host_platform = each.host_platform;
     if (!answer.image && each.message.empty())
       each.message =
           "this needs a Marathon and an agent with images of a release after "

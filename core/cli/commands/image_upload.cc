@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "core/cli/compose/names.h"
 #include "core/cli/table.h"
 #include "core/crypto/secret.h"
 #include "core/http/gzip.h"
@@ -30,8 +31,11 @@ std::string Megabytes(uint64_t bytes) {
 class ImageUpload {
  public:
   ImageUpload(Session& session, const wire::BuiltImage& name,
-              const ExportedImage& image)
-      : session_(session), path_("/images/" + name.project), image_(image) {
+              const ExportedImage& image, const std::string& fingerprint)
+      : session_(session),
+        path_("/images/" + name.project),
+        query_(fingerprint.empty() ? "" : "?sources=" + fingerprint),
+        image_(image) {
     const json::Value manifest =
         json::Parse(image.manifest).value_or(json::Value());
     for (const json::Value& layer : manifest["layers"].items())
@@ -66,10 +70,10 @@ class ImageUpload {
 
   // Returns whether enough masters have the image.
   absl::StatusOr<bool> Advance() {
-    ASSIGN_OR_RETURN(
-        const json::Value answer,
-        session_.MasterJson(
-            {.method = "PUT", .target = path_, .body = image_.manifest}));
+    ASSIGN_OR_RETURN(const json::Value answer,
+                     session_.MasterJson({.method = "PUT",
+                                          .target = path_ + query_,
+                                          .body = image_.manifest}));
     if (!answer["missing"].items().empty()) {
       RETURN_IF_ERROR(SendBlobs(answer["missing"].items()));
       return false;
@@ -139,6 +143,7 @@ class ImageUpload {
 
   Session& session_;
   const std::string path_;
+  const std::string query_;
   const ExportedImage& image_;
   std::map<std::string, uint64_t> sizes_;  // By digest.
   std::map<std::string, int> sends_;
@@ -157,19 +162,63 @@ class ImageUpload {
 absl::StatusOr<std::string> UploadImage(Session& session,
                                         const std::string& repository,
                                         const ExportedImage& image) {
+  return UploadImage(session, repository, image, "");
+}
+
+absl::StatusOr<std::string> UploadImage(Session& session,
+                                        const std::string& repository,
+                                        const ExportedImage& image,
+                                        const std::string& fingerprint) {
   std::string name = absl::StrCat(
       repository,
       "@sha256:", absl::BytesToHexString(auth::Sha256(image.manifest)));
   const auto built = wire::BuiltImage::FromName(name);
   if (!built)
     return absl::InvalidArgumentError("the project's name is too long");
-  const absl::Status sent = ImageUpload(session, *built, image).Run();
+  const absl::Status sent =
+      ImageUpload(session, *built, image, fingerprint).Run();
   if (absl::IsNotFound(sent))
     return absl::NotFoundError(
         "the masters store images only from release 3.3 on; upgrade them, or "
         "add --registry=HOST[/PATH]");
   RETURN_IF_ERROR(sent);
   return name;
+}
+
+absl::StatusOr<std::string> ReuseImage(Session& session,
+                                       const std::string& repository,
+                                       const std::string& fingerprint,
+                                       const std::string& deployed) {
+  const std::string path = "/v2" + repository.substr(repository.find('/'));
+  ASSIGN_OR_RETURN(const std::string text,
+                   ReadThroughFailover(session, path + "/tags/list"));
+  ASSIGN_OR_RETURN(const json::Value list, json::Parse(text));
+  std::string found;
+  for (const json::Value& tag : list["tags"].items()) {
+    const auto [hex, sources] = compose::Cut(tag.AsString(), "-");
+    if (sources == fingerprint && (found.empty() || deployed.ends_with(hex)))
+      found = hex;
+  }
+  if (found.empty()) return absl::NotFoundError("no image has these sources");
+  ASSIGN_OR_RETURN(
+      const std::string manifest,
+      ReadThroughFailover(session,
+                          absl::StrCat(path, "/manifests/sha256:", found)));
+  const auto read = [](const std::string&, uint64_t, size_t) {
+    return absl::NotFoundError("the master no longer has the image's layers");
+  };
+  return UploadImage(session, repository, {manifest, read}, fingerprint);
+}
+
+absl::StatusOr<std::string> ReadThroughFailover(Session& session,
+                                                const std::string& target) {
+  for (const io::Instant began = session.clock().Now();;
+       session.Sleep(std::chrono::milliseconds(300))) {
+    auto body = session.Master({.target = target});
+    if (!absl::IsUnavailable(body.status()) ||
+        session.clock().Now() - began > kUploadPatience / 2)
+      return body;
+  }
 }
 
 }  // namespace quorate::cli::commands

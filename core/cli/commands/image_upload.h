@@ -15,6 +15,22 @@ namespace quorate::cli::commands {
 absl::StatusOr<std::string> UploadImage(Session& session,
                                         const std::string& repository,
                                         const ExportedImage& image);
+// Also records the `fingerprint` of the image's sources, unless that is empty.
+absl::StatusOr<std::string> UploadImage(Session& session,
+                                        const std::string& repository,
+                                        const ExportedImage& image,
+                                        const std::string& fingerprint);
+
+// Finds an image that was uploaded with this fingerprint, and renews it as an
+// upload does. Of several, it prefers `deployed`. NotFound if there is none.
+absl::StatusOr<std::string> ReuseImage(Session& session,
+                                       const std::string& repository,
+                                       const std::string& fingerprint,
+                                       const std::string& deployed);
+
+// Repeats a GET to the masters for a while, if they are unavailable.
+absl::StatusOr<std::string> ReadThroughFailover(Session& session,
+                                                const std::string& target);
 
 }  // namespace quorate::cli::commands
 

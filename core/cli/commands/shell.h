@@ -21,6 +21,7 @@
 
 namespace quorate::cli::compose {
 struct Build;
+class BuildSources;
 }  // namespace quorate::cli::compose
 
 namespace quorate::cli::commands {
@@ -84,6 +85,7 @@ struct ExportedImage {
   std::function<absl::StatusOr<std::string>(const std::string& digest,
                                             uint64_t offset, size_t length)>
       read;
+  bool has_hidden_steps = false;  // See compose::HasHiddenSteps.
 };
 
 class Shell {
@@ -128,6 +130,10 @@ class Shell {
   virtual absl::StatusOr<ExportedImage> BuildAndExport(
       const std::string& builder, const std::string& repository,
       const compose::Build& build) = 0;
+  // If this is null, the cluster is asked for neither images nor logins.
+  virtual std::shared_ptr<compose::BuildSources> NewBuildSources() {
+    return nullptr;
+  }
 
   // ---- The way to the cluster ----
 

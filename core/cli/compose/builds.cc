@@ -1,17 +1,64 @@
 #include "core/cli/compose/builds.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/cli/compose/dockerfile.h"
 #include "core/cli/compose/names.h"
 
 namespace quorate::cli::compose {
 namespace {
+
+bool IsConfinedBuild(const Context& context) {
+  return context.project.variables.contains("QUORATE_BUILD_CONFINED");
+}
+
+// The follower's own files, such as its token, are not for its team to read.
+void CheckConfinedPath(const Context& context, const Field& field,
+                       const std::string& path) {
+  // A comma would add keys to the builder's flag.
+  if (IsConfinedBuild(context) &&
+      (!path.starts_with('/') || absl::StrContains(path, ',') ||
+       context.files.KindOf(path) == Files::Kind::kMissing))
+    field.Refuse("'" + path +
+                 "' is not a plain path in the repository; a build "
+                 "without the privilege 'builds' can read no other");
+}
+
+// Returns the part of --secret that says where the value is. A variable gets a
+// new name, because one such as PATH would also affect the builder.
+std::string SourceOfBuildSecret(const Context& context, const Field& entry,
+                                Build& build) {
+  if (const Field file = entry["file"]; file.present()) {
+    CheckConfinedPath(context, file, file.Text());
+    return "src=" + file.Text();
+  }
+  const std::string name =
+      absl::StrCat("QUORATE_SECRET_", build.secrets.size());
+  std::string& value = build.secrets[name] = entry["content"].Text();
+  if (const Field variable = entry["environment"]; variable.present()) {
+    if (const auto* found =
+            LookupIn(context.project.variables)(variable.Text())) {
+      value = *found;
+    } else {
+      variable.Warn(variable.Text() +
+                    " is not set, so the build's secret is "
+                    "empty; set it in the shell or in .env");
+    }
+  } else if (entry.present() && !entry["content"].present()) {
+    entry.Refuse(
+        "a build cannot read the cluster's secrets; use 'file' or "
+        "'environment'");
+  }
+  return "env=" + name;
+}
 
 Build ReadBuild(const Context& context, const Field& service) {
   const Field field = service["build"];
@@ -22,16 +69,29 @@ Build ReadBuild(const Context& context, const Field& service) {
       build.flags.push_back(absl::StrCat("--", flag, "=", value));
   };
   std::string file = field["dockerfile"].Text("Dockerfile");
+  build.dockerfile = build.input;
+  CheckConfinedPath(context, field, build.context);
   if (build.context.starts_with('/')) {
     file = AbsolutePath(build.context, file);
     if (build.input.empty() && context.files.KindOf(file) != Files::Kind::kFile)
       field.Refuse(file + " does not exist; correct 'context' or 'dockerfile'");
+    if (IsConfinedBuild(context) && file.ends_with(".in"))
+      field.Refuse(
+          "buildah would pass " + file +
+          " through cpp, which needs the privilege 'builds'; rename it");
+    // The builder reports a file that cannot be read.
+    if (build.input.empty())
+      build.dockerfile = context.files.Read(file).value_or("");
   }
+  build.features = ParseDockerfile(build.dockerfile).features;
   add("file", build.input.empty() ? file : "-");
   add("target", field["target"].Text());
   add("network", field["network"].Text());
   add("shm-size", field["shm_size"].Text());
-  add("platform", service["platform"].Text());
+  // Of several platforms, only that of the hosts is needed.
+  const std::vector<Field> platforms = field["platforms"].Items();
+  add("platform", service["platform"].Text(
+                      platforms.size() == 1 ? platforms[0].Text() : ""));
   for (const Field& each : field["args"].Members()) {
     if (each.present())
       add("build-arg", absl::StrCat(each.key(), "=", each.Text()));
@@ -48,9 +108,11 @@ Build ReadBuild(const Context& context, const Field& service) {
         use[key].Warn("has no effect; set it in the Dockerfile's --mount");
     }
     const Field entry = FindEntry(context, "secrets", name, use);
-    add("secret", absl::StrCat("id=", is_long ? use["target"].Text(name) : name,
-                               entry["file"].present() ? ",src=" : ",env=",
-                               entry["file"].Or(entry["environment"]).Text()));
+    const std::string id = is_long ? use["target"].Text(name) : name;
+    if (absl::StrContains(id, ','))
+      use.Refuse("has a comma; choose another name");
+    add("secret", absl::StrCat("id=", id, ",",
+                               SourceOfBuildSecret(context, entry, build)));
   }
   if (field["no_cache"].Bool()) add("no-cache", "true");
   if (field["pull"].Bool()) add("pull", "true");
@@ -58,15 +120,8 @@ Build ReadBuild(const Context& context, const Field& service) {
 }
 
 // The words that may name an image: those of FROM, of --from and of arguments.
-// The builder reports a file that cannot be read.
-std::set<std::string> PossibleBases(const Context& context, const Field& field,
-                                    const Build& build) {
-  std::string text = build.input;
-  if (text.empty() && build.context.starts_with('/'))
-    text = context.files
-               .Read(AbsolutePath(build.context,
-                                  field["dockerfile"].Text("Dockerfile")))
-               .value_or("");
+std::set<std::string> PossibleBases(const Field& field, const Build& build) {
+  std::string text = build.dockerfile;
   for (const Field& each : field["args"].Members())
     text += "\nARG " + each.Text();
   std::set<std::string> names;
@@ -84,17 +139,40 @@ std::set<std::string> PossibleBases(const Context& context, const Field& field,
 }
 
 // The builder finds such a base under the `image` of its service.
-void AddBases(const Context& context, const std::string& name,
-              const Build& build) {
+void AddBases(const Context& context, const std::string& name, Build& build) {
   const std::set<std::string> bases =
-      PossibleBases(context, context.service(name)["build"], build);
+      PossibleBases(context.service(name)["build"], build);
+  std::set<std::string> outside = bases;
   for (const auto& [other, service] :
        context.project.root["services"].members) {
     const std::string image(
         absl::StripSuffix(service["image"].text, ":latest"));
-    if (other != name && service["build"].is_map() && bases.contains(image))
-      context.result.builds.at(AddBuild(context, other))
-          .flags.push_back("--tag=" + image);
+    if (other == name || !service["build"].is_map() || !bases.contains(image))
+      continue;
+    const std::string repository = AddBuild(context, other);
+    context.result.builds.at(repository).flags.push_back("--tag=" + image);
+    // In a cycle, the other build comes later.
+    if (std::ranges::count(context.result.build_order, repository) == 0)
+      continue;
+    build.bases.insert(repository);
+    outside.erase(image);
+  }
+  for (const std::string& word : outside)
+    build.outside_images.insert(
+        word.substr(0, word.find(':', word.rfind('/') + 1)));
+}
+
+void ShareFeatures(std::map<std::string, Build>& builds) {
+  for (bool has_changed = true; std::exchange(has_changed, false);) {
+    for (auto& [repository, build] : builds) {
+      for (const std::string& base : build.bases) {
+        auto& theirs = builds.at(base).features;
+        if (theirs == build.features) continue;
+        build.features.merge(theirs);
+        theirs = build.features;
+        has_changed = true;
+      }
+    }
   }
 }
 
@@ -108,7 +186,12 @@ void AddContext(const Context& context, const Field& field, Build& build) {
     if (std::ranges::count(context.result.build_order, repository) == 0)
       field.Refuse("the builds form a cycle; remove one context");
     place = "docker-image://" + repository;
+    build.bases.insert(repository);
+  } else if (kind != "docker-image") {
+    CheckConfinedPath(context, field, place);
   }
+  if (absl::StrContains(field.key(), '='))
+    field.Refuse("has '=' in its name; choose another");
   build.flags.push_back(
       absl::StrCat("--build-context=", field.key(), "=", place));
 }
@@ -136,6 +219,7 @@ std::string AddBuild(const Context& context, const std::string& name) {
   for (const Field& each : service["build"]["additional_contexts"].Members())
     AddContext(context, each, build);
   AddBases(context, name, build);
+  ShareFeatures(context.result.builds);
   context.result.build_order.push_back(repository);
   return repository;
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/cli/compose/build_sources.h"
 #include "core/cli/compose/project.h"
 
 namespace quorate::cli::compose {
@@ -37,7 +38,35 @@ class MemoryFiles : public Files {
   std::map<std::string, std::vector<Access>> access;
 
  private:
+  friend class MemorySources;
+
   std::map<std::string, std::string> contents_;
+};
+
+class MemorySources : public BuildSources {
+ public:
+  // `files` outlives this object.
+  explicit MemorySources(const MemoryFiles& files) : files_(files) {}
+
+  absl::StatusOr<std::vector<Entry>> List(
+      const std::string& directory) override {
+    std::vector<Entry> entries;
+    for (const auto& [path, content] : files_.contents_) {
+      if (!path.starts_with(directory + "/")) continue;
+      const std::string rest = path.substr(directory.size() + 1);
+      const std::string name = rest.substr(0, rest.find('/'));
+      if (entries.empty() || entries.back().name != name)
+        entries.push_back({name, name == rest ? Entry::Type::kFile
+                                              : Entry::Type::kDirectory});
+    }
+    return entries;
+  }
+  absl::StatusOr<std::string> HashOf(const std::string& file) override {
+    return files_.Read(file);
+  }
+
+ private:
+  const MemoryFiles& files_;
 };
 
 }  // namespace quorate::cli::compose

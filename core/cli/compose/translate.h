@@ -28,6 +28,7 @@ struct ImageAnswer {
   // Refuses the image's services. If `image` is set too, it is for another
   // architecture.
   std::string error;
+  std::string host_platform = {};  // The one that such an image should have.
 };
 
 struct TranslateOptions {
@@ -55,8 +56,23 @@ struct TranslateOptions {
 
 struct Build {
   std::string context;
-  std::vector<std::string> flags;  // Both buildah and docker take them.
-  std::string input;               // For `dockerfile_inline`.
+  std::vector<std::string> flags;    // Both buildah and docker take them.
+  std::string input;                 // For `dockerfile_inline`.
+  std::string dockerfile = {};       // Its text, unless the context is a URL.
+  Variables secrets = {};            // The variables that `flags` refer to.
+  std::set<std::string> bases = {};  // The repositories of the builds it uses.
+  // The words that may name any other image, without their tags.
+  std::set<std::string> outside_images = {};
+  // As in Dockerfile. A build must have the builder of its bases, so they all
+  // have each other's features.
+  std::map<std::string, int> features = {};
+
+  // The command sets the following just before it builds.
+  bool is_first = false;
+  std::string same_as = {};  // The repository of an equal build that has run.
+  std::string host_platform = {};  // Empty unless it is known.
+  std::string logins = {};         // A Docker configuration.
+  std::set<std::string> insecure_registries = {};
 };
 
 struct Import {

@@ -45,8 +45,7 @@ constexpr UnsupportedKeys kRefusedKeys[] = {
     {"uts device_cgroup_rules",
      "remove it; 'devices' and 'privileged' give access to the host"},
     {"template_driver", "use 'content' with variables"},
-    {"entitlements platforms ssh",
-     "build with your own tools, and name the 'image'"},
+    {"entitlements ssh", "build with your own tools, and name the 'image'"},
 };
 
 bool ListsKey(const UnsupportedKeys& entry, const std::string& key) {

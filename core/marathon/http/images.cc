@@ -63,6 +63,7 @@ void WriteImageFacts(const std::string& name, const volumes::ImageFacts& facts,
   };
   out.Put("name", name).PutIfSet("message", facts.message());
   out.PutIfSet("summary", facts.summary());
+  out.PutIfSet("hostPlatform", facts.host_platform());
   out.Put("state",
           absl::AsciiStrToLower(ImageFacts::State_Name(facts.state())));
   if (facts.state() != ImageFacts::FOUND &&

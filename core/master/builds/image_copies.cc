@@ -57,10 +57,17 @@ http::Request ImageCopies::PeerRead(const std::string& target) const {
 void ImageCopies::Tell(const io::Endpoint& master,
                        const std::set<std::string>& keys, bool complete,
                        std::function<void(const Lack&)> done) {
-  const json::Value list(json::Value::Object{
+  json::Value::Array labels;
+  for (const std::string& key : keys) {
+    for (const std::string& label : local_.LabelsOf(key))
+      labels.emplace_back(label);
+  }
+  json::Value::Object members = {
       {"images", json::Value(json::Value::Array(keys.begin(), keys.end()))},
       {"complete", json::Value(complete)},
-      {"from", json::Value(context_.options.advertise.ToString())}});
+      {"from", json::Value(context_.options.advertise.ToString())}};
+  if (!labels.empty()) members["labels"] = json::Value(std::move(labels));
+  const json::Value list(std::move(members));
   const auto report = [done](const json::Value& answer) {
     Lack lack = {.error = std::string(answer["error"].AsString())};
     for (const json::Value& key : answer["missing"].items())
@@ -168,6 +175,8 @@ json::Value ImageCopies::OnList(const json::Value& list) {
     if (errors_.contains(key)) error = errors_.at(key);
     Enqueue(key, std::string(list["from"].AsString()), !complete);
   }
+  for (const json::Value& label : list["labels"].items())
+    local_.AddLabel(std::string(label.AsString()));
   if (complete) {
     std::erase_if(errors_,
                   [&](const auto& each) { return !keys.contains(each.first); });

@@ -49,8 +49,8 @@ class ImageCopies {
   void Spread(const std::string& key, std::function<void(const Count&)> done);
   // Takes a message on wire::kKeptImages.
   bool OnReport(const Framework& framework, const std::string& data);
-  // Takes {"images": [KEY], "complete": BOOL, "from": ADDRESS}, and returns
-  // {"missing": [KEY], "error": TEXT}.
+  // Takes {"images": [KEY], "complete": BOOL, "from": ADDRESS, "labels":
+  // [LABEL]}, and returns {"missing": [KEY], "error": TEXT}.
   json::Value OnList(const json::Value& list);
 
   void AddProblems(std::vector<problems::Problem>& out) const;

@@ -1,5 +1,7 @@
 #include "core/master/builds/image_routes.h"
 
+#include <glog/logging.h>
+
 #include <memory>
 #include <utility>
 
@@ -9,7 +11,9 @@
 #include "core/json/copy.h"
 #include "core/master/auth/protected_changes.h"
 #include "core/master/secrets/registry_logins.h"
+#include "core/master/settings/stored.h"
 #include "core/rights/accounts/account_view.h"
+#include "core/rights/bounds.h"
 #include "core/rights/caller.h"
 #include "core/wire/built_images.h"
 #include "io/transport/transport.h"
@@ -75,19 +79,23 @@ ImageRoutes::ImageRoutes(Context& context, Dispatch& dispatch,
   add("PUT", "/images/*",
       "Stores the manifest of a project's image. Answers with the `missing` "
       "blobs, or with the `copies` that the masters have and that are "
-      "`needed`.",
+      "`needed`. `sources` adds the fingerprint of its sources as a tag.",
       &ImageRoutes::OnWrite);
   add("POST", "/images/*",
       "Stores up to 4 MiB of a blob. `upload` is from the answer to the "
       "previous part, and the last part has the blob's `digest`.",
       &ImageRoutes::OnWrite);
+  dispatch.AddRoute({"GET", "/images/*", Scope::kLeader,
+                     "Tells a project's follower how to pull base images. "
+                     "Anyone else gets an empty object."},
+                    std::bind_front(&ImageRoutes::OnPulls, this));
   add("POST", "/images", "Another master names the images to keep.",
       &ImageRoutes::OnList);
   add("GET", "/v2", "Tells an image registry's client whether to log in.",
       &ImageRoutes::OnPing);
   add("GET", "/v2/*",
-      "Reads a manifest or a blob of a project's image by its digest, as an "
-      "image registry does.",
+      "Reads a manifest or a blob of a project's image by its digest, or lists "
+      "the project's tags, as an image registry does.",
       &ImageRoutes::OnRead);
 }
 
@@ -145,8 +153,11 @@ void ImageRoutes::OnRead(http::Request request, http::Responder responder) {
   if (auto refusal = AuthorizeRead(request, parts.empty() ? "" : parts[0]))
     return responder.Send(*std::move(refusal));
   const std::string kind = parts.size() < 3 ? "" : parts[parts.size() - 2];
-  if (!copies_ || (kind != "manifests" && kind != "blobs") ||
-      !wire::IsImageProject(parts[0]) || !wire::IsImageDigest(parts.back())) {
+  const bool lists_tags = kind == "tags" && parts.back() == "list";
+  const bool has_digest = (kind == "manifests" || kind == "blobs") &&
+                          wire::IsImageDigest(parts.back());
+  if (!copies_ || !(lists_tags || has_digest) ||
+      !wire::IsImageProject(parts[0])) {
     return responder.Send(RegistryError(
         404, "MANIFEST_UNKNOWN", "built images are known only by digest"));
   }
@@ -162,7 +173,9 @@ void ImageRoutes::OnRead(http::Request request, http::Responder responder) {
       reads_.emplace(reads_.end(), std::move(responder),
                      absl::StrCat("/", parts[0], "/", kind, "/", parts.back()),
                      std::move(passed));
-  if (!request.headers.Has(kOwnImagesHeader)) read->peers = copies_->Peers();
+  // A project's first build does not wait for a master that is down.
+  if (!lists_tags && !request.headers.Has(kOwnImagesHeader))
+    read->peers = copies_->Peers();
   if (!program_->HasData()) return AskNextPeer(read);
   const auto address = program_->Start();
   read->was_unanswered = !address.ok();
@@ -218,6 +231,10 @@ void ImageRoutes::OnWrite(http::Request request, http::Responder responder) {
   if (!local_)
     return responder.Send(http::Response::Text(
         409, "This master has no work directory to store images in"));
+  const std::string sources = request.query["sources"];
+  if (!sources.empty() && !wire::IsSourceFingerprint(sources))
+    return responder.Send(
+        http::Response::Text(400, "'sources' must have 40 hexadecimal digits"));
   const auto shared = std::make_shared<http::Responder>(std::move(responder));
   if (request.method == "POST") {
     return local_->Append(
@@ -231,13 +248,14 @@ void ImageRoutes::OnWrite(http::Request request, http::Responder responder) {
   }
   local_->PutManifest(
       project, request.body,
-      [this, shared, key = LocalImages::KeyOf(project, request.body)](
+      [this, shared, sources, key = LocalImages::KeyOf(project, request.body)](
           const absl::StatusOr<std::vector<std::string>>& missing) {
         if (!missing.ok()) return shared->Send(ErrorResponse(missing.status()));
         if (!missing->empty()) {
           const json::Value::Array list(missing->begin(), missing->end());
           return shared->Send(ObjectAnswer({{"missing", json::Value(list)}}));
         }
+        local_->AddLabel(absl::StrCat(key, "-", sources));
         copies_->Spread(key, [shared](const ImageCopies::Count& count) {
           shared->Send(
               ObjectAnswer({{"copies", json::Value(uint64_t{count.copies})},
@@ -245,6 +263,33 @@ void ImageRoutes::OnWrite(http::Request request, http::Responder responder) {
                             {"obstacle", json::Value(count.obstacle)}}));
         });
       });
+}
+
+// No user can read a login, and none has a follower's token. The cluster's
+// logins go only to a follower that could read them on its host anyway.
+void ImageRoutes::OnPulls(http::Request request, http::Responder responder) {
+  const std::string id = request.path.substr(request.path.find("/images") + 7);
+  const rights::Caller caller(context_.accounts->rules(), request.principal);
+  const std::string follower = caller.FollowerOf(id);
+  if (context_.accounts->rules() == nullptr || request.principal != follower)
+    return responder.Send(ObjectAnswer({}));
+  const registry::RegistryState& state = context_.registry->state();
+  auto logins =
+      RegistryLoginsOf(state, follower.substr(follower.find('/') + 1));
+  rights::Demands root;
+  root.Add(rights::Privilege::kBuilds);
+  if (caller.CheckBounds(id, root).ok())
+    logins.merge(RegistryLoginsOf(state, ""));
+  json::Value::Object opened;
+  for (const auto& [host, secret] : logins) {
+    const auto login = OpenRegistryLogin(*context_.keyring, *secret);
+    LOG_IF(WARNING, !login.ok()) << login.status().message();
+    if (login.ok()) opened[host] = *login;
+  }
+  responder.Send(ObjectAnswer(
+      {{"logins", json::Value(opened)},
+       {"insecure",
+        json::Value(StoredSettings(state)["agent.insecure_registries"])}}));
 }
 
 void ImageRoutes::OnList(http::Request request, http::Responder responder) {

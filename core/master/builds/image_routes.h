@@ -4,6 +4,7 @@
 //   PUT  /images/shop                  a manifest; the answer names the missing
 //                                      blobs, or else counts the copies
 //   POST /images/shop?upload=&digest=  the next part of a blob
+//   GET  /images/shop                  how its follower pulls base images
 //   GET  /v2/shop/...                  the registry's own API, for skopeo
 
 #ifndef QUORATE_CORE_MASTER_BUILDS_IMAGE_ROUTES_H_
@@ -58,6 +59,7 @@ class ImageRoutes {
   void OnPing(http::Request request, http::Responder responder);
   void OnRead(http::Request request, http::Responder responder);
   void OnWrite(http::Request request, http::Responder responder);
+  void OnPulls(http::Request request, http::Responder responder);
   void OnList(http::Request request, http::Responder responder);
 
   void Forward(ReadAt read, io::Network& network, const io::Endpoint& to,

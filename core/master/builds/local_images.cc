@@ -19,6 +19,7 @@ namespace {
 
 constexpr io::Duration kRegistryTimeout = std::chrono::minutes(1);
 constexpr size_t kMaxManifestBytes = 1 << 20;
+constexpr size_t kMaxLabelsPerImage = 100;
 constexpr size_t kProjectsPerPage = 1000;
 
 json::Value JsonBodyOf(const http::Response& response) {
@@ -48,6 +49,11 @@ bool IsUpload(absl::string_view text) {
          std::ranges::all_of(text, [](char c) {
            return absl::ascii_isalnum(c) || absl::StrContains("-_?=%", c);
          });
+}
+
+// Returns a key itself, and the key of a label.
+std::string KeyOfLabel(const std::string& label) {
+  return label.substr(0, label.find('-', label.find('@')));
 }
 
 }  // namespace
@@ -129,9 +135,57 @@ void LocalImages::PutManifest(const std::string& project,
           }
           const absl::Status status = ExpectSuccess(response);
           if (status.ok()) held_.insert(key);
+          for (const std::string& label : LabelsOf(key)) StoreLabel(label);
           if (!status.ok() && missing.empty()) return done(status);
           done(Keys(missing.begin(), missing.end()));
         });
+}
+
+void LocalImages::AddLabel(const std::string& label) {
+  const std::string key = KeyOfLabel(label);
+  if (key == label || !last_wanted_.contains(key) ||
+      !wire::IsSourceFingerprint(label.substr(key.size() + 1)) ||
+      (!labels_.contains(label) && LabelsOf(key).size() >= kMaxLabelsPerImage))
+    return;
+  labels_.emplace(label, false);
+  StoreLabel(label);
+}
+
+std::vector<std::string> LocalImages::LabelsOf(const std::string& key) const {
+  std::vector<std::string> labels;
+  for (auto at = labels_.lower_bound(key);
+       at != labels_.end() && at->first.starts_with(key + "-"); ++at)
+    labels.push_back(at->first);
+  return labels;
+}
+
+// After an error, the leader's next list brings the label again.
+void LocalImages::StoreLabel(const std::string& label) {
+  const std::string key = KeyOfLabel(label);
+  if (!held_.contains(key) || std::exchange(labels_[label], true)) return;
+  const auto check = [this,
+                      label](const absl::StatusOr<http::Response>& answer) {
+    const absl::Status status = ExpectSuccess(answer);
+    LOG_IF(WARNING, !status.ok()) << "cannot tag " << label << ": " << status;
+    if (!status.ok()) labels_[label] = false;
+    return status.ok();
+  };
+  const size_t at = key.find('@');
+  const std::string path = "/" + key.substr(0, at) + "/manifests/";
+  Send({.target = path + key.substr(at + 1),
+        .headers = {{"Accept",
+                     absl::StrCat(kDockerManifest, ", ", kOciManifest)}}},
+       [this, check, target = path + label.substr(label.find(':') + 1)](
+           const absl::StatusOr<http::Response>& manifest) {
+         if (!check(manifest)) return;
+         Write(
+             {.method = "PUT",
+              .target = target,
+              .headers = {{"Content-Type", manifest->headers.Get("Content-Type")
+                                               .value_or(kOciManifest)}},
+              .body = manifest->body},
+             check);
+       });
 }
 
 void LocalImages::Append(Part part, Done<std::string> done) {
@@ -206,8 +260,12 @@ void LocalImages::ListImages(Keys projects, std::set<std::string> found) {
            return EndKeeping(status);
          const json::Value tags = JsonBodyOf(*response)["tags"];
          std::set<std::string> all = found;
-         for (const json::Value& tag : tags.items())
-           all.insert(absl::StrCat(project, "@sha256:", tag.AsString()));
+         for (const json::Value& tag : tags.items()) {
+           const std::string name =
+               absl::StrCat(project, "@sha256:", tag.AsString());
+           all.insert(KeyOfLabel(name));
+           if (KeyOfLabel(name) != name) labels_[name] = true;
+         }
          ListImages(projects, std::move(all));
        });
 }
@@ -229,6 +287,9 @@ void LocalImages::OnListed(std::set<std::string> found) {
   }
   std::erase_if(last_wanted_,
                 [&](const auto& each) { return has_ended(each.second); });
+  std::erase_if(labels_, [this](const auto& each) {
+    return !last_wanted_.contains(KeyOfLabel(each.first));
+  });
   if (unwanted.empty() && !(last_write_ && has_ended(*last_write_)))
     return EndKeeping(absl::OkStatus());
   for (const std::string& key : unwanted) held_.erase(key);

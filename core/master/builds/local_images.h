@@ -60,6 +60,11 @@ class LocalImages {
                    Done<std::vector<std::string>> done);
   void Append(Part part, Done<std::string> done);
 
+  // A label is "KEY-FINGERPRINT". It is stored as a tag once its image is held,
+  // and ends with that image. Any other text is ignored.
+  void AddLabel(const std::string& label);
+  std::vector<std::string> LabelsOf(const std::string& key) const;
+
   // Learns which images are held, and deletes those whose retention has ended.
   // Does nothing while an earlier call is at work.
   void Keep(const std::set<std::string>& keys);
@@ -69,6 +74,7 @@ class LocalImages {
 
   void Send(http::Request request, const SingleRequests::Done& done);
   void Write(http::Request request, const SingleRequests::Done& done);
+  void StoreLabel(const std::string& label);
   void ListProjects(Keys projects);
   void ListImages(Keys projects, std::set<std::string> found);
   void OnListed(std::set<std::string> found);
@@ -80,6 +86,8 @@ class LocalImages {
   const io::Duration retention_;
   std::set<std::string> held_;
   std::map<std::string, io::Instant> last_wanted_;
+  std::map<std::string, bool>
+      labels_;  // Whether each is stored, or on its way.
   int writes_ = 0;
   // Set while there may be blobs that no manifest names.
   std::optional<io::Instant> last_write_;

@@ -14,6 +14,7 @@
 #include "core/hosts/files.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/compose/image_builder.h"
+#include "prod/cmd/mesos/compose/local_sources.h"
 #include "prod/environment.h"
 #include "prod/options/common.h"
 #include "prod/program.h"
@@ -102,6 +103,10 @@ absl::StatusOr<cli::commands::ExportedImage> ProcessShell::BuildAndExport(
     const std::string& builder, const std::string& repository,
     const cli::compose::Build& build) {
   return prod::BuildAndExport(loop_, builder, repository, build);
+}
+
+std::shared_ptr<cli::compose::BuildSources> ProcessShell::NewBuildSources() {
+  return std::make_shared<LocalSources>(loop_);
 }
 
 absl::Status ProcessShell::FindServers(

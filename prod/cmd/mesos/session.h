@@ -40,6 +40,7 @@ class ProcessShell final : public cli::commands::Shell {
   absl::StatusOr<cli::commands::ExportedImage> BuildAndExport(
       const std::string& builder, const std::string& repository,
       const cli::compose::Build& build) override;
+  std::shared_ptr<cli::compose::BuildSources> NewBuildSources() override;
   absl::Status FindServers(const std::optional<std::string>& profile,
                            Servers& servers) override;
   absl::Status StoreMasters(const std::string& path,

@@ -3,6 +3,7 @@
 #ifndef QUORATE_PROD_CMD_MESOS_COMPOSE_IMAGE_BUILDER_H_
 #define QUORATE_PROD_CMD_MESOS_COMPOSE_IMAGE_BUILDER_H_
 
+#include <set>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -13,7 +14,7 @@
 namespace quorate::prod {
 
 // Returns "REPOSITORY@sha256:...". `builder` is a program's name or path; if it
-// is empty, buildah is used, or else docker.
+// is empty, the Dockerfile decides between buildah and docker.
 absl::StatusOr<std::string> BuildAndPush(EventLoop& loop,
                                          const std::string& builder,
                                          const std::string& repository,
@@ -23,6 +24,10 @@ absl::StatusOr<std::string> BuildAndPush(EventLoop& loop,
 absl::StatusOr<cli::commands::ExportedImage> BuildAndExport(
     EventLoop& loop, const std::string& builder, const std::string& repository,
     const cli::compose::Build& build);
+
+// See BuildSources::UnpublishedImages.
+std::set<std::string> ListUnpublishedImages(EventLoop& loop,
+                                            const std::string& builder);
 
 }  // namespace quorate::prod
 

@@ -1,0 +1,163 @@
+#include "core/cli/commands/project_images.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/cli/commands/image_upload.h"
+#include "core/cli/compose/builders.h"
+#include "core/cli/compose/names.h"
+#include "core/wire/built_images.h"
+#include "io/status_macros.h"
+
+namespace quorate::cli::commands {
+
+ProjectImages::ProjectImages(Session& session,
+                             const compose::TranslateOptions& options,
+                             std::string builder,
+                             std::map<std::string, compose::Build> builds)
+    : session_(session),
+      options_(options),
+      builder_(std::move(builder)),
+      builds_(std::move(builds)),
+      sources_(session.shell().NewBuildSources()) {
+  if (sources_ != nullptr && uses_masters())
+    unpublished_ = sources_->UnpublishedImages(builder_);
+}
+
+bool ProjectImages::uses_masters() const {
+  return options_.registry == wire::kBuiltRegistry;
+}
+
+std::string ProjectImages::Fingerprint(const std::string& repository) {
+  if (sources_ == nullptr || !uses_masters() || inexact_.contains(repository))
+    return "";
+  const compose::Build& build = builds_.at(repository);
+  for (const std::string& image : build.outside_images) {
+    if (unpublished_.contains(image)) return "";
+  }
+  std::string bases;
+  for (const std::string& base : build.bases) {
+    const std::string fingerprint = Fingerprint(base);
+    if (fingerprint.empty()) return "";
+    std::set<std::string> tags;
+    for (const std::string& flag : builds_.at(base).flags) {
+      if (flag.starts_with("--tag=")) tags.insert(flag);
+    }
+    absl::StrAppend(&bases, fingerprint, absl::StrJoin(tags, ""), " ");
+  }
+  return FingerprintOf(build, bases, session_.shell().files(), *sources_)
+      .value_or("");
+}
+
+std::string ProjectImages::EqualBuild(const std::string& repository) const {
+  for (const auto& [other, digest] : new_digests_) {
+    if (AreEqualBuilds(builds_.at(other), builds_.at(repository)) &&
+        DeployedPlatform(other) == DeployedPlatform(repository))
+      return other;
+  }
+  return "";
+}
+
+// A service without an image yet gets the platform of the project's other
+// builds.
+std::string ProjectImages::DeployedPlatform(
+    const std::string& repository) const {
+  std::string platform;
+  for (const compose::DeployedApp& app : options_.cluster.project.apps) {
+    const auto build = builds_.find(compose::Cut(app.image, "@").first);
+    const auto label = app.labels.find(marathon::kImageLabel);
+    if (build == builds_.end() || NamesPlatform(build->second) ||
+        label == app.labels.end())
+      continue;
+    const auto image = marathon::DecodeResolvedImage(label->second);
+    if (image && image->platforms.size() == 1 &&
+        (platform.empty() || build->first == repository))
+      platform = image->platforms[0];
+  }
+  return platform;
+}
+
+absl::StatusOr<compose::Build> ProjectImages::Prepare(
+    const std::string& repository) {
+  compose::Build build = builds_.at(repository);
+  for (const std::string& base : build.bases) {
+    if (in_builder_.contains(base)) continue;
+    ASSIGN_OR_RETURN(const compose::Build first, Prepare(base));
+    RETURN_IF_ERROR(
+        session_.shell().BuildAndExport(builder_, base, first).status());
+  }
+  if (!pull_settings_ && sources_ != nullptr && uses_masters()) {
+    const auto text = ReadThroughFailover(
+        session_, "/images/" + compose::BaseName(repository.substr(
+                                   0, repository.rfind('/'))));
+    // Masters of 3.3 refuse the request, and the upload reports other refusals.
+    if (absl::IsUnavailable(text.status())) return text.status();
+    ASSIGN_OR_RETURN(pull_settings_, json::Parse(text.value_or("{}")));
+  }
+  ApplyPullSettings(pull_settings_.value_or(json::Value()), build);
+  if (!build.host_platform.empty())
+    build.flags.push_back("--platform=" + build.host_platform);
+  build.host_platform = DeployedPlatform(repository);
+  // No registry has the bases that are built here.
+  if (options_.pull && build.bases.empty() && !Fingerprint(repository).empty())
+    build.flags.emplace_back("--pull=true");
+  build.is_first = in_builder_.empty();
+  in_builder_.insert(repository);
+  return build;
+}
+
+absl::StatusOr<std::string> ProjectImages::Find(
+    const std::string& repository, const std::string& fingerprint) {
+  if (const std::string equal = EqualBuild(repository);
+      !equal.empty() && uses_masters()) {
+    session_.Progress(absl::StrCat(repository, " has the same build as ",
+                                   compose::BaseName(equal)));
+    if (inexact_.contains(equal)) inexact_.insert(repository);
+    return repository + new_digests_.at(equal);
+  }
+  if (fingerprint.empty() || options_.pull ||
+      !builds_.at(repository).host_platform.empty())
+    return absl::NotFoundError("it must be built");
+  const auto deployed = options_.built.find(repository);
+  auto image =
+      ReuseImage(session_, repository, fingerprint,
+                 deployed == options_.built.end() ? "" : deployed->second);
+  if (image.ok())
+    session_.Progress("reuse " + repository +
+                      ", which was built from the same sources");
+  return image;
+}
+
+absl::StatusOr<std::string> ProjectImages::Build(
+    const std::string& repository, const std::string& fingerprint) {
+  session_.Progress("build and push " + repository);
+  ASSIGN_OR_RETURN(compose::Build build, Prepare(repository));
+  if (!uses_masters()) {
+    build.same_as = EqualBuild(repository);
+    return session_.shell().BuildAndPush(builder_, repository, build);
+  }
+  ASSIGN_OR_RETURN(const ExportedImage image, session_.shell().BuildAndExport(
+                                                  builder_, repository, build));
+  // A file that was edited during the build may or may not be in the image.
+  const bool is_exact =
+      !image.has_hidden_steps && Fingerprint(repository) == fingerprint;
+  if (!is_exact) inexact_.insert(repository);
+  return UploadImage(session_, repository, image, is_exact ? fingerprint : "");
+}
+
+std::string ProjectImages::Provide(const std::string& repository) {
+  const std::string fingerprint = Fingerprint(repository);
+  auto image = Find(repository, fingerprint);
+  if (image.ok()) return *image;
+  // A needless build would replace the instances, so an outage causes none.
+  if (!absl::IsUnavailable(image.status()))
+    image = Build(repository, fingerprint);
+  if (!image.ok())
+    session_.Fail(absl::StrCat("cannot build ", repository, ": ",
+                               image.status().message()));
+  new_digests_[repository] = image->substr(repository.size());
+  return *image;
+}
+
+}  // namespace quorate::cli::commands

@@ -1,0 +1,60 @@
+// Provides the images of one deployment, with as few builds as possible: it
+// takes an image from the masters if its sources have not changed, and runs
+// equal builds once.
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_PROJECT_IMAGES_H_
+#define QUORATE_CORE_CLI_COMMANDS_PROJECT_IMAGES_H_
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "core/cli/commands/session.h"
+#include "core/cli/compose/build_sources.h"
+#include "core/cli/compose/translate.h"
+
+namespace quorate::cli::commands {
+
+class ProjectImages {
+ public:
+  // Both references outlive this object. A build with a `host_platform`
+  // replaces an image for another platform, so it always runs.
+  ProjectImages(Session& session, const compose::TranslateOptions& options,
+                std::string builder,
+                std::map<std::string, compose::Build> builds);
+
+  // Returns the image's reference, or ends the command.
+  std::string Provide(const std::string& repository);
+
+ private:
+  bool uses_masters() const;
+  // These return "" if there is none.
+  std::string Fingerprint(const std::string& repository);
+  std::string EqualBuild(const std::string& repository) const;
+  std::string DeployedPlatform(const std::string& repository) const;
+  // Also builds the bases that the builder does not have yet.
+  absl::StatusOr<compose::Build> Prepare(const std::string& repository);
+  absl::StatusOr<std::string> Find(const std::string& repository,
+                                   const std::string& fingerprint);
+  absl::StatusOr<std::string> Build(const std::string& repository,
+                                    const std::string& fingerprint);
+
+  Session& session_;
+  const compose::TranslateOptions& options_;
+  const std::string builder_;
+  const std::map<std::string, compose::Build> builds_;  // By repository.
+  const std::shared_ptr<compose::BuildSources> sources_;
+  std::set<std::string> unpublished_;
+  std::set<std::string>
+      inexact_;  // Those whose fingerprints have proved wrong.
+  std::optional<json::Value> pull_settings_;
+  std::set<std::string> in_builder_;  // The repositories that it has built.
+  std::map<std::string, std::string>
+      new_digests_;  // "@sha256:...", by repository.
+};
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_PROJECT_IMAGES_H_

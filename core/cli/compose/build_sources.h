@@ -1,0 +1,56 @@
+// The fingerprint of all that goes into a build. It is the same on every
+// machine and in every directory, so it finds an image that someone else has
+// built.
+//
+// As in Docker's cache, the values of secrets, the times of files, and what a
+// RUN downloads are left out. A base image counts by its name, as `image` does.
+
+#ifndef QUORATE_CORE_CLI_COMPOSE_BUILD_SOURCES_H_
+#define QUORATE_CORE_CLI_COMPOSE_BUILD_SOURCES_H_
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/cli/compose/project.h"
+
+namespace quorate::cli::compose {
+
+struct Build;
+
+class BuildSources {
+ public:
+  struct Entry {
+    enum class Type { kFile, kDirectory, kLink, kOther };
+
+    std::string name;
+    Type type = Type::kFile;
+    uint32_t mode = 0;
+    std::string target = {};  // Of a link.
+  };
+
+  virtual ~BuildSources() = default;
+  // In any order.
+  virtual absl::StatusOr<std::vector<Entry>> List(
+      const std::string& directory) = 0;
+  virtual absl::StatusOr<std::string> HashOf(const std::string& file) = 0;
+  // The names, without tags, of the images that only this builder has.
+  virtual std::set<std::string> UnpublishedImages(
+      const std::string& /*builder*/) {
+    return {};
+  }
+};
+
+// Returns 40 hexadecimal digits, or nothing if only the builder can tell what
+// the sources are. `bases` has the fingerprints of Build::bases.
+std::optional<std::string> FingerprintOf(const Build& build,
+                                         const std::string& bases,
+                                         const Files& files,
+                                         BuildSources& sources);
+
+}  // namespace quorate::cli::compose
+
+#endif  // QUORATE_CORE_CLI_COMPOSE_BUILD_SOURCES_H_

@@ -1,0 +1,147 @@
+#include "core/cli/compose/builders.h"
+
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "core/cli/compose/dockerfile.h"
+#include "core/cli/compose/names.h"
+#include "core/json/copy.h"
+
+namespace quorate::cli::compose {
+namespace {
+
+// 128 for "buildah version 1.28.2", and 0 without a version.
+int BuilderVersion(absl::string_view text) {
+  text.remove_prefix(std::min(text.find_first_of("0123456789"), text.size()));
+  const auto [first, rest] = Cut(text, ".");
+  int major = 0, minor = 0;
+  return absl::SimpleAtoi(first, &major) &&
+                 absl::SimpleAtoi(Cut(rest, ".").first, &minor)
+             ? major * 100 + minor
+             : 0;
+}
+
+}  // namespace
+
+bool AreEqualBuilds(const Build& one, const Build& other) {
+  return one.context == other.context && one.flags == other.flags &&
+         one.input == other.input && one.secrets == other.secrets &&
+         one.features == other.features &&
+         one.host_platform == other.host_platform;
+}
+
+bool NamesPlatform(const Build& build) {
+  return std::ranges::any_of(build.flags, [](const std::string& flag) {
+    return flag.starts_with("--platform=");
+  });
+}
+
+std::string LackedFeatures(const Build& build, const Builders& builders) {
+  std::vector<std::string> lacked;
+  for (const auto& [name, since] : build.features) {
+    if (BuilderVersion(builders.buildah) < 100 + since) lacked.push_back(name);
+  }
+  return absl::StrJoin(lacked, " and ");
+}
+
+bool PrefersDocker(const Build& build, const Builders& builders) {
+  return builders.place != Builders::Place::kConfinedFollower &&
+         BuilderVersion(builders.docker) >= 2300 &&
+         (builders.buildah.empty() || !LackedFeatures(build, builders).empty());
+}
+
+std::string AdviceOnBuildah(const Build& build, const Builders& builders) {
+  const std::string lacked = LackedFeatures(build, builders);
+  if (lacked.empty()) return "";
+  return absl::StrCat(
+      "\nThis buildah cannot build ", lacked,
+      ". Change the Dockerfile, or install Docker 23 or later with buildx",
+      builders.place == Builders::Place::kUser ? ", and use --builder=docker"
+                                               : " on all hosts",
+      builders.place == Builders::Place::kConfinedFollower
+          ? ", and give the team the privilege 'builds'"
+          : "");
+}
+
+std::vector<std::string> FlagsOfBuild(const Build& build, bool is_buildah,
+                                      absl::string_view machine) {
+  std::vector<std::string> flags;
+  // The cache keeps the digest, and Docker's format keeps the HEALTHCHECK.
+  if (is_buildah) flags = {"--layers", "--format=docker"};
+  if (is_buildah && ParseDockerfile(build.dockerfile).defeats_buildah_cache)
+    flags.emplace_back("--no-cache");
+  // Naming the machine's own platform could only cost the builder its cache.
+  if (!NamesPlatform(build) &&
+      ((build.host_platform == "linux/amd64" && machine != "x86_64") ||
+       (build.host_platform == "linux/arm64" && machine != "aarch64")))
+    flags.push_back("--platform=" + build.host_platform);
+  flags.insert(flags.end(), build.flags.begin(), build.flags.end());
+  return flags;
+}
+
+void ApplyPullSettings(const json::Value& settings, Build& build) {
+  json::Value::Object logins;
+  for (const auto& [host, login] : settings["logins"].members()) {
+    const json::Value pair(absl::Base64Escape(absl::StrCat(
+        login["username"].AsString(), ":", login["password"].AsString())));
+    // Docker knows Docker Hub only under this name.
+    logins[host == "docker.io" ? "https://index.docker.io/v1/" : host] =
+        json::Value(json::Value::Object{{"auth", pair}});
+  }
+  build.logins = json::ToText(
+      json::Value(json::Value::Object{{"auths", json::Value(logins)}}));
+  for (absl::string_view url :
+       absl::StrSplit(settings["insecure"].AsString(), absl::ByAnyChar(", "),
+                      absl::SkipEmpty())) {
+    url = absl::StripSuffix(url, "/");
+    build.insecure_registries.insert(
+        absl::AsciiStrToLower(url.substr(url.rfind('/') + 1)));
+  }
+  // Docker and the agents need no TLS on loopback either.
+  for (const std::string& image : build.outside_images) {
+    const std::string host = Cut(image, "/").first;
+    const auto [name, port] = Cut(host, ":");
+    if (int number = 0; IsOneOf(name, {"localhost", "127.0.0.1"}) &&
+                        absl::SimpleAtoi(port, &number))
+      build.insecure_registries.insert(host);
+  }
+}
+
+std::string RegistriesForBuild(const Build& build,
+                               const std::string& host_file) {
+  std::string settings;
+  for (const absl::string_view line : absl::StrSplit(host_file, '\n'))
+    settings += Cut(line, "#").first;
+  std::ranges::replace(settings, '\'', '"');
+  // The file's first format cannot be mixed with today's.
+  if (absl::StrContains(settings, "[registries.")) return host_file;
+  std::string text = host_file;
+  if (!absl::StrContains(settings, "unqualified-search-registries"))
+    text.insert(0, "unqualified-search-registries = [\"docker.io\"]\n");
+  for (const std::string& host : build.insecure_registries) {
+    if (!absl::StrContains(settings, "\"" + host + "\""))
+      absl::StrAppend(&text, "\n[[registry]]\nlocation = \"", host,
+                      "\"\ninsecure = true\n");
+  }
+  return text;
+}
+
+std::vector<std::string> UnusedLayers(absl::string_view ids,
+                                      absl::string_view outputs) {
+  std::vector<std::string> unused;
+  for (absl::string_view id : absl::StrSplit(ids, '\n', absl::SkipEmpty())) {
+    absl::ConsumePrefix(&id, "sha256:");
+    if (!absl::StrContains(outputs, absl::StrCat("--> ", id.substr(0, 11))))
+      unused.emplace_back(id);
+  }
+  return unused;
+}
+
+}  // namespace quorate::cli::compose
