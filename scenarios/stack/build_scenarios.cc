@@ -35,6 +35,44 @@ SCENARIO(BuiltImages, ReachEveryMasterAndStayWhileARollbackNeedsThem) {
   s.Run("restart blog");
 }
 
+SCENARIO(BuiltImages, AreFoundByTheirSourcesAfterAFailover) {
+  BuiltBlog s(world);
+  s.stack.mesos.files["/blog/compose.yaml"] =
+      "services: {a: &a {build: {dockerfile_inline: 'sleep 1000001'}, "
+      "privileged: true}, b: *a}";
+  // The image is uploaded, but its deployment is refused.
+  s.Expect(s.Run("deploy /blog", false), "/blog/b has the same build as a");
+  world.RunFor(10s);
+  sim::MasterNode& away = s.stack.product.cluster.AwaitLeader(30s);
+  away.Kill();
+  s.stack.product.cluster.AwaitLeaderOtherThan(away, 60s);
+  world.RunFor(30s);
+  s.stack.mesos.files["/blog/README"] = "No step reads this.";
+  s.Expect(s.Deploy(1), "reuse built.internal/blog/web");
+  s.Expect(s.Deploy(1, "--pull"), "build and push");
+  s.Expect(s.Deploy(2), "build and push");
+}
+
+SCENARIO(BuiltImages, FitTheArchitectureOfTheHosts) {
+  BuiltBlog s(world);
+  s.stack.mesos.builds_for_arm64 = true;
+  s.Expect(s.Deploy(1), "need built.internal/blog/web for linux/amd64");
+  s.Expect(s.Deploy(1), "nothing to change");
+  s.Deploy(2);
+  world.RunFor(10s);
+  s.Expect(s.Copies(), "333");  // Only the very first was for arm64.
+}
+
+SCENARIO(BuiltImages, EndWithTheVersionsOfTheirProject) {
+  BuiltBlog s(world);
+  for (int release = 1; release <= 12; ++release) s.Deploy(release);
+  world.RunFor(13min);
+  s.Expect(s.Copies(), "000111");  // The sorted digits of three times 10.
+  s.Run("down blog");
+  world.RunFor(13min);
+  EXPECT_NOW(s.Copies() == "000");
+}
+
 SCENARIO(BuiltImages, BelongToTheTeamOfTheirProject) {
   BuiltBlog s(world);
   s.Deploy(1);
@@ -47,6 +85,10 @@ SCENARIO(BuiltImages, BelongToTheTeamOfTheirProject) {
   for (const http::Request& request : {read, write})
     s.Expect(s.stack.mesos.Master(request, "bob").status().ToString(),
              "Not authorized");
+  for (const char* user : {"bea", "admin"})  // Only a follower gets logins.
+    EXPECT_NOW(
+        s.stack.mesos.Master({.target = "/images/blog"}, user).value_or("") ==
+        "{}");
   s.Run("team add cafe", true, "admin");
   s.stack.mesos.files["/cafe/compose.yaml"] =
       "services: {web: {image: 'built.internal/blog/web@" + digest + "'}}";

@@ -231,6 +231,7 @@ class Images final : public io::Images, private Backend {
         else
           image.layers.push_back(image.command =
                                      found->second.blobs.at(digest));
+        if (image.command == "arm64") image.architecture = image.command;
       }
       return image;
     }

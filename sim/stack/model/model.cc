@@ -44,6 +44,7 @@ Model::Model(Stack& cluster)
       step_(cluster.world, "user") {
   stack.faults.on_fault = std::bind_front(&Model::OnFault, this);
   stack.mesos.login = LoginOf(kAdministrator);
+  stack.mesos.reuses_images = Knob("steps-reuse") != 0;
   stack.mesos.on_step = [this] { stack.faults.OnStep(nullptr); };
   projects = {{.name = "mail", .first_port = 8100},
               {.name = "wiki", .first_port = 8200}};

@@ -149,6 +149,7 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
        1});
   add({"steps-primaries", Kind::kOption, 15, 0, 100});
   add({"steps-attributes", Kind::kOption, 1, 0, 1});
+  add({"steps-reuse", Kind::kOption, 1, 0, 1});
   for (const Subject& subject : kSubjects) {
     const bool is_on = random.Split(subject.name)->Below(100) < subject.percent;
     for (const Step& step : subject.steps()) {

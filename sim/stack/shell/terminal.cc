@@ -34,6 +34,7 @@
 #include "core/cli/commands/status_commands.h"
 #include "core/cli/commands/view_commands.h"
 #include "core/cli/commands/volume_command.h"
+#include "core/cli/compose/builders.h"
 #include "core/cli/compose/translate.h"
 #include "core/crypto/secret.h"
 #include "core/hosts/endpoints.h"
@@ -221,6 +222,10 @@ class Terminal::Invocation : public commands::Shell {
       const cli::compose::Build&) override {
     return absl::NotFoundError("the simulated terminal has no registry");
   }
+  std::shared_ptr<cli::compose::BuildSources> NewBuildSources() override {
+    if (!terminal_.reuses_images) return nullptr;
+    return std::make_shared<cli::compose::MemorySources>(terminal_.files);
+  }
   // An inline Dockerfile becomes the upper of two layers, and the command.
   absl::StatusOr<commands::ExportedImage> BuildAndExport(
       const std::string&, const std::string&,
@@ -233,9 +238,13 @@ class Terminal::Invocation : public commands::Shell {
       return absl::StrCat(R"({"digest":")", digest, R"(","size":)",
                           bytes.size(), "}");
     };
-    const std::string manifest =
-        absl::StrCat(R"({"config":)", add("{}"), R"(,"layers":[)", add("base"),
-                     ",", add(build.input), "]}");
+    const bool is_foreign =
+        terminal_.builds_for_arm64 &&
+        std::ranges::count(FlagsOfBuild(build, true, "aarch64"),
+                           "--platform=linux/amd64") == 0;
+    const std::string manifest = absl::StrCat(
+        R"({"config":)", add("{}"), R"(,"layers":[)",
+        add(is_foreign ? "arm64" : "base"), ",", add(build.input), "]}");
     return commands::ExportedImage{
         manifest,
         [blobs](const std::string& digest, uint64_t offset, size_t length) {

@@ -83,6 +83,8 @@ class Terminal {
   std::string login = LoginOf("alice");  // The Authorization header.
   cli::compose::MemoryFiles files;       // The working directory is "/".
   BackupSite backups;
+  bool reuses_images = true;  // Otherwise every deployment builds, as in 3.3.
+  bool builds_for_arm64 = false;  // Unless it is given a platform.
 
   // Called when a command begins or prints, and before a request that changes
   // something. It must not run the world.
