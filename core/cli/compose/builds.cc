@@ -36,14 +36,24 @@ void CheckConfinedPath(const Context& context, const Field& field,
 // new name, because one such as PATH would also affect the builder.
 std::string SourceOfBuildSecret(const Context& context, const Field& entry,
                                 Build& build) {
-  if (const Field file = entry["file"]; file.present()) {
+  const Field file = entry["file"];
+  // A follower's variables stand for this file, but the builder cannot see
+  // them.
+  const std::string* replaced =
+      LookupIn(context.project.variables)("QUORATE_SOURCE_ENV_FILE");
+  if (file.present() && (replaced == nullptr || *replaced != file.Text())) {
     CheckConfinedPath(context, file, file.Text());
     return "src=" + file.Text();
   }
   const std::string name =
       absl::StrCat("QUORATE_SECRET_", build.secrets.size());
   std::string& value = build.secrets[name] = entry["content"].Text();
-  if (const Field variable = entry["environment"]; variable.present()) {
+  if (file.present()) {
+    const auto content = context.files.Read(file.Text());
+    if (!content.ok())
+      file.Refuse(absl::StrCat("cannot be read: ", content.status().message()));
+    value = content.value_or("");
+  } else if (const Field variable = entry["environment"]; variable.present()) {
     if (const auto* found =
             LookupIn(context.project.variables)(variable.Text())) {
       value = *found;
