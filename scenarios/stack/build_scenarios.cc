@@ -119,6 +119,25 @@ SCENARIO(BuiltImages, AreNotGuessedFromTheNameOfAPulledOne) {
 }
 
 // These scenarios play a follower of 3.3.
+SCENARIO(Sources, GetAPublicHookCallThatPrecededAFailover) {
+  BuiltBlog s(world);
+  s.Run("follow blog https://git.test/blog --detach");
+  const std::string hook(s.Source()["hook"].AsString());
+  const std::string call = hook.substr(hook.find("blog/"));
+  for (sim::Node* node : s.stack.product.marathon.instances()) node->Kill();
+  EXPECT_NOW(s.stack.product.balancer.CallHook(call));
+  EXPECT_NOW(s.stack.product.balancer.CallHook(call + "0"));
+  for (sim::Node* node : s.stack.product.marathon.instances()) node->Restart();
+  world.RunFor(90s);
+  s.Expect(json::ToText(s.Source()), R"("hookCalls":1)");
+  // The masters take a large body too.
+  const http::Request push{
+      .method = "POST", .target = hook, .body = std::string(600'000, 'x')};
+  s.Expect(s.stack.mesos.Master(push).value_or(""), "Accepted");
+  world.RunFor(2s);
+  s.Expect(json::ToText(s.Source()), R"("hookCalls":2)");
+}
+
 SCENARIO(Sources, KeepTheirLastReportAndEndWithTheirProject) {
   BuiltBlog s(world);
   s.Expect(s.Run("follow blog /etc --detach", false), "must be a URL");
