@@ -39,7 +39,7 @@ constexpr char kStackSettings[] =
     "master-hosts=1,agents=2,init-settings=1,force=1,fault-phase-ms=0,steps=0,"
     "steps-short=1,steps-freeze=0,detach=0,"
     "steps-projects=1,steps-overlap=0,steps-stranger=0,steps-group=0,"
-    "steps-attributes=1,steps-primaries=0,";
+    "steps-attributes=1,steps-reuse=1,steps-primaries=0,";
 
 // A run has no faults, and only the work that its settings name.
 struct SwarmRun {

@@ -54,7 +54,7 @@ std::optional<ResolvedImage> LookedUpImage(const Context& context,
   const std::string& name = app.image().name;
   if (const auto found = context.options.images.find(name);
       found != context.options.images.end()) {
-    const auto& [image, error] = found->second;
+    const auto& [image, error, host_platform] = found->second;
     if (!error.empty() && !(image && NamesPlatformOf(owner.node(), *image))) {
       owner["image"].Refuse(
           error +
