@@ -6,6 +6,7 @@
 #define QUORATE_IO_DESCRIPTOR_SHORTAGE_H_
 
 #include "absl/status/status.h"
+#include "absl/strings/cord.h"
 
 namespace quorate::io {
 
