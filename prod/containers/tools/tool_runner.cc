@@ -189,6 +189,7 @@ class ToolRunner::ToolJob final : public io::Job {
                                        [this](uint32_t) { OnExit(); });
     if (call.on_written != nullptr) ReportWrittenLater(call.on_written);
     if (call.check_errors != nullptr) CheckErrorsLater(call.check_errors);
+    if (call.on_start != nullptr) call.on_start(pid_);
     on_output_ = call.on_output;
     if (on_output_ != nullptr) PassOutputLater();
     return absl::OkStatus();
@@ -265,6 +266,7 @@ class ToolRunner::ToolJob final : public io::Job {
     if (Retry([&] { return waitpid(pid_, &wait_status, 0); }) < 0) {
       result.status = ErrnoStatus(errno, "waiting for " + program_);
     }
+    if (WIFSIGNALED(wait_status)) result.signal = WTERMSIG(wait_status);
     const absl::StatusOr<std::string> output = Tail(streams_[1]);
     result.output = output.value_or("");
     result.errors = Tail(streams_[2]).value_or("");
@@ -286,7 +288,7 @@ class ToolRunner::ToolJob final : public io::Job {
   io::Timer passing_;
   decltype(ToolCall::on_output) on_output_;
   std::array<off_t, 3> passed_ = {};  // The bytes that on_output_ has got.
-  absl::Status verdict_;  // Of ToolCall::check_errors.
+  absl::Status verdict_;              // Of ToolCall::check_errors.
 };
 
 std::unique_ptr<io::Job> ToolRunner::Run(const ToolCall& call, Done done) {

@@ -40,6 +40,8 @@ struct ToolCall {
   // Their order is kept only within a stream. It must not destroy the job. May
   // be null.
   std::function<void(absl::string_view)> on_output = {};
+  // Gets the tool's process id during Run. May be null.
+  std::function<void(pid_t)> on_start = {};
 };
 
 struct ToolResult {
@@ -47,6 +49,7 @@ struct ToolResult {
       status;  // An error, with the end of `errors`, unless it exits with 0.
   std::string output;  // The last megabyte of each stream.
   std::string errors;
+  int signal = 0;  // The one that has killed the tool, if any.
 };
 
 // `name` itself if it has a slash; otherwise the first match in `directories`,
