@@ -1,0 +1,51 @@
+#include "core/cli/follow/git_rules.h"
+
+#include <gtest/gtest.h>
+
+namespace quorate::cli::follow {
+namespace {
+
+TEST(GitRules, ABranchWinsOverATag) {
+  constexpr char kListing[] =
+      "a\tHEAD\nb\trefs/heads/main\nc\trefs/tags/main\nd\trefs/tags/v1\n"
+      "e\trefs/tags/v1^{}\nf\trefs/tags/refs/heads/gone\n";
+  const std::string id(40, '1');
+  for (const auto& [branch, commit] : GitSettings{{"", "a"},
+                                                  {"main", "b"},
+                                                  {"refs/tags/main", "c"},
+                                                  {"tags/main", "c"},
+                                                  {"v1", "e"},
+                                                  {id, id},
+                                                  {"gone", ""},
+                                                  {"refs/heads/gone", ""}}) {
+    EXPECT_EQ(ChooseRef(branch, kListing).value_or(GitRef()).commit, commit)
+        << branch;
+  }
+}
+
+TEST(GitRules, ATokenIsForOneServer) {
+  EXPECT_EQ(
+      CredentialSettings("https://a.test:8443/b/c.git", "t"),
+      (GitSettings{{"url.https://a.test:8443/.insteadOf", "git@a.test:"},
+                   {"url.https://a.test:8443/.insteadOf", "ssh://git@a.test/"},
+                   {"http.https://a.test:8443/.extraHeader",
+                    "Authorization: Basic Z2l0OnQ="}}));
+  EXPECT_EQ(CredentialSettings("git@a.test:b", "t"), GitSettings());
+}
+
+TEST(GitRules, AKeyIsForOneHost) {
+  EXPECT_EQ(CredentialSettings("https://a.test/b", "-----BEGIN"),
+            GitSettings());
+  EXPECT_EQ(CredentialSettings("git@a.test:b/c", "-----BEGIN"),
+            (GitSettings{{"url.git@a.test:.insteadOf", "https://a.test/"}}));
+  for (const auto& [url, host] :
+       GitSettings{{"git@a.test:b@c", "a.test"},
+                   {"ssh://git@a.test:2222/b", "a.test"},
+                   {"ssh://[::1]:22/b", "::1"}}) {
+    EXPECT_EQ(SshKeySettings(url, "k"),
+              "Match host " + host + "\nIdentityFile k\n");
+  }
+}
+
+}  // namespace
+}  // namespace quorate::cli::follow
