@@ -1,6 +1,5 @@
 // `mesos follow --follower=PROJECT`: the task that Marathon runs for a project
-// with a source. It fetches with git, and deploys with `mesos deploy`. Marathon
-// has all lasting state, so a follower may be replaced at any time.
+// with a source. This prepares its process; core/cli/follow has its logic.
 
 #ifndef QUORATE_PROD_CMD_MESOS_FOLLOWER_H_
 #define QUORATE_PROD_CMD_MESOS_FOLLOWER_H_

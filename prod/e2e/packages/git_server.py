@@ -40,19 +40,20 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 class GitServer(http.server.ThreadingHTTPServer):
     """Serves the repository in `tree` at `url` until it is closed."""
 
-    def __init__(self, tree: pathlib.Path, port: int = 0) -> None:
-        super().__init__((hosts.OPERATOR_IP, port), _Handler)
+    def __init__(self, tree: pathlib.Path, port: int = 0,
+                 ip: str = hosts.OPERATOR_IP) -> None:
+        super().__init__((ip, port), _Handler)
         self.tree = tree
-        self.url = f"http://{hosts.OPERATOR_IP}:{self.server_port}/{tree.name}"
+        self.url = f"http://{ip}:{self.server_port}/{tree.name}"
         tree.mkdir()
-        self._git("init", "--initial-branch=main")
+        self.git("init", "--initial-branch=main")
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def server_close(self) -> None:
         self.shutdown()
         super().server_close()
 
-    def _git(self, *words: str) -> str:
+    def git(self, *words: str) -> str:
         return subprocess.check_output(
             ["git", "-c", "user.name=test", "-c", "user.email=test@test",
              *words], cwd=self.tree, text=True).strip()
@@ -60,6 +61,6 @@ class GitServer(http.server.ThreadingHTTPServer):
     def commit(self, files: dict[str, str]) -> str:
         for name, text in files.items():
             (self.tree / name).write_text(text)
-        self._git("add", ".")
-        self._git("commit", "--message=change")
-        return self._git("rev-parse", "HEAD")
+        self.git("add", ".")
+        self.git("commit", "--message=change")
+        return self.git("rev-parse", "HEAD")

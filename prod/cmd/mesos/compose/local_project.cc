@@ -97,13 +97,31 @@ class SourceReader {
   size_t bytes_ = 0;
 };
 
+// A follower's variables stand for the project's .env, also behind a link. They
+// are not in the checkout, where they would change a build's context.
+std::string WithSourceVariables(const std::string& path) {
+  constexpr int kMaxLinks = 40;
+  const char* replaced = std::getenv("QUORATE_SOURCE_ENV_FILE");
+  const char* variables = std::getenv("QUORATE_SOURCE_VARIABLES");
+  if (replaced == nullptr || variables == nullptr) return path;
+  std::error_code error;
+  fs::path file = fs::absolute(path, error);
+  for (int links = 0; !error && links < kMaxLinks; ++links) {
+    const fs::path directory = fs::canonical(file.parent_path(), error);
+    if (directory / file.filename() == replaced) return variables;
+    file = directory / fs::read_symlink(file, error);
+  }
+  return path;
+}
+
 // A follower deploys a team's files on a host that is not the team's.
 absl::Status CheckIsInSource(const std::string& path) {
   const char* root = std::getenv("QUORATE_SOURCE_ROOT");
   if (root == nullptr) return absl::OkStatus();
   std::error_code error;
   if (const char* variables = std::getenv("QUORATE_SOURCE_VARIABLES");
-      variables != nullptr && fs::equivalent(path, variables, error))
+      variables != nullptr &&
+      fs::equivalent(WithSourceVariables(path), variables, error))
     return absl::OkStatus();
   const std::string real =
       fs::weakly_canonical(fs::absolute(path, error), error);
@@ -116,6 +134,7 @@ absl::Status CheckIsInSource(const std::string& path) {
 
 // What cannot be examined counts as content, so that reading it reports why.
 LocalFiles::Kind LocalFiles::KindOf(const std::string& path) const {
+  if (WithSourceVariables(path) != path) return Kind::kFile;
   if (!CheckIsInSource(path).ok()) return Kind::kMissing;
   std::error_code error;
   if (fs::symlink_status(path, error).type() == fs::file_type::not_found)
@@ -134,7 +153,7 @@ LocalFiles::Kind LocalFiles::KindOf(const std::string& path) const {
 std::vector<LocalFiles::Access> LocalFiles::AccessOf(
     const std::string& path) const {
   struct stat info = {};
-  if (stat(path.c_str(), &info) != 0) return {};
+  if (stat(WithSourceVariables(path).c_str(), &info) != 0) return {};
   std::vector<Access> all = {{info.st_mode & 0777, info.st_uid, info.st_gid}};
   std::error_code error;
   for (fs::recursive_directory_iterator entry(path, error), end;
@@ -161,8 +180,9 @@ absl::StatusOr<std::string> LocalFiles::ReadUpTo(
                                         : absl::StatusCode::kUnknown,
                         std::strerror(errno));
   };
-  const UniqueFd file(path ? open(path->c_str(), O_RDONLY | O_CLOEXEC)
-                           : dup(STDIN_FILENO));
+  const UniqueFd file(
+      path ? open(WithSourceVariables(*path).c_str(), O_RDONLY | O_CLOEXEC)
+           : dup(STDIN_FILENO));
   if (!file) return failure();
   std::string bytes;
   char buffer[1 << 16];
@@ -179,7 +199,7 @@ absl::StatusOr<std::string> LocalFiles::ReadUpTo(
 
 bool LocalFiles::IsRegularFile(const std::string& path) const {
   std::error_code error;
-  return fs::is_regular_file(path, error);
+  return fs::is_regular_file(WithSourceVariables(path), error);
 }
 
 absl::StatusOr<std::vector<std::string>> LocalFiles::List(
@@ -201,7 +221,7 @@ absl::StatusOr<std::vector<std::string>> LocalFiles::List(
 absl::StatusOr<volumes::Archive> LocalFiles::Pack(
     const std::string& path) const {
   RETURN_IF_ERROR(CheckIsInSource(path));
-  return SourceReader().Read(path);
+  return SourceReader().Read(WithSourceVariables(path));
 }
 
 std::string LocalFiles::RealPrefix(const std::string& path) const {

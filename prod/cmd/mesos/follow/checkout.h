@@ -1,0 +1,25 @@
+// Examines the files that git has checked out.
+
+#ifndef QUORATE_PROD_CMD_MESOS_FOLLOW_CHECKOUT_H_
+#define QUORATE_PROD_CMD_MESOS_FOLLOW_CHECKOUT_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+
+namespace quorate::prod {
+
+struct Checkout {
+  std::string path;      // What to deploy.
+  std::string env_file;  // The project's .env, which need not exist.
+  std::string notes;     // Lines that name what is left out.
+};
+
+// `path` is relative to `tree`. Also removes the submodules' .git files, which
+// would point out of a build's context.
+absl::StatusOr<Checkout> FinishCheckout(const std::string& tree,
+                                        const std::string& path);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_MESOS_FOLLOW_CHECKOUT_H_
