@@ -100,7 +100,7 @@ SCENARIO(Commits, AreRetriedReplacedAndCancelledDuringTheirBuilds) {
   s.Push({.compose = GitServer::ComposeOf(2), .failing_builds = 1}, "failed");
   world.RunFor(1min);
   s.Expect(s.Run("follow blog"), "deployed, commit c2");
-  s.Push({GitServer::ComposeOf(3), 9h}, "deploying");
+  s.Push({GitServer::ComposeOf(3), 500min}, "deploying");
   s.Await("the build has begun");
   s.git.commits.push_back({GitServer::ComposeOf(4)});
   s.Expect(s.Run("follow blog --now"), "deployed, commit c4");

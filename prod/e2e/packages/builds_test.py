@@ -19,7 +19,7 @@ COMPOSE = """services:
   web:
     build: .
     init: true
-    environment: [WORD]
+    environment: [WORD, QUORATE_COMMIT]
     deploy:
       labels: {QUORATE_DEPLOY_MIN_UPTIME_SECONDS: 1}
 """
@@ -44,6 +44,8 @@ class BuildsTest(unittest.TestCase):
                      self.follow_without_the_privilege,
                      self.build_each_commit,
                      self.fail_a_build,
+                     self.overrule_a_build,
+                     self.drain_during_a_build,
                      self.plan_and_deploy_a_pasted_file,
                      self.lose_the_first_host,
                      self.follow_on_two_hosts):
@@ -151,9 +153,21 @@ class BuildsTest(unittest.TestCase):
                                   "variables": "WORD=stored"})
         self.follow = f"mesos follow blog {self.git.url} --every=1h"
         self.assertIn("cannot fetch", self.refused("blog", self.follow))
-        self.assertIn("privileges+=builds", self.refused(
+        self.assertIn("/blog: deployed", self.run_as(
             "blog",
-            self.follow + " --git-credentials=login --env-file=variables"))
+            "mesos follow blog --git-credentials=login --env-file=variables"))
+        self.assertIn("QUORATE_COMMIT=" + self.source("blog")["commit"],
+                      self.host.mesos("exec blog/web env"))
+        for host in self.hosts:
+            host.run("mkdir -m 700 /srv/other; echo 9 >/srv/other/release")
+        self.assertIn("/srv/other", self.push({
+            "Dockerfile": DOCKERFILE + "COPY --from=other release /\n",
+            "compose.yaml": COMPOSE.replace(
+                "build: .", "build: {additional_contexts: [other=/srv/other]}")
+        }, "failed")["log"])
+        self.assertEqual(self.release("blog"), "1")
+        self.push({"Dockerfile": DOCKERFILE, "compose.yaml": COMPOSE},
+                  "deployed")
         self.assertIn("Not authorized", self.refused(
             "blog", "mesos exec /blog/source.follower id"))
 
@@ -169,6 +183,7 @@ class BuildsTest(unittest.TestCase):
         self.assertIn("WORD=stored", self.host.mesos("exec blog/web env"))
         for host in self.hosts:  # An upgrade replaces the follower's program.
             host.run("m=$(which mesos); cp -p $m $m.new; mv $m.new $m")
+        self.push({"release": "1.1"}, "deployed")  # It fills the cache.
         source = self.push({"release": "2"}, "deployed")
         self.assertIn("send 1 of 3 layers", source["log"])
         self.assertEqual(self.release("blog"), "2")
@@ -191,6 +206,36 @@ class BuildsTest(unittest.TestCase):
         self.assertIn("/etc/hostname", source["log"])
         self.assertEqual(self.release("blog"), "2")
         self.push({"compose.yaml": COMPOSE}, "deployed")
+
+    def start_a_build(self, seconds):
+        source = self.push({"Dockerfile": DOCKERFILE + (
+            f"RUN echo $((6 * 7))nd; sleep {seconds}\n")}, "deploying")
+        eventually(lambda: self.assertIn("42nd", self.source("blog")["log"]))
+        return source["commit"]
+
+    def overrule_a_build(self):
+        good = self.source("blog")["commit"]
+        self.start_a_build(3000)
+        self.assertIn("the running version stays",
+                      self.run_as("blog", "mesos rollback blog"))
+        source = self.source("blog")
+        self.assertEqual((source["status"], source["runningCommit"]),
+                         ("cancelled", good))
+        for host in self.hosts:
+            eventually(lambda: self.assertNotIn("sleep\0" "3000", host.run(
+                "cat /proc/[0-9]*/cmdline 2>/dev/null || true")))
+
+    def drain_during_a_build(self):
+        commit = self.start_a_build(15)
+        name = founded.ask(self.host, 8080, "/v2/apps/blog/source.follower")[
+            "app"]["tasks"][0]["host"]
+        self.host.mesos(f"drain {name} --now")
+        self.await_source("blog", "deployed", commit)
+        self.host.mesos(f"drain {name} --reactivate")
+        # The successor has no cache, and still builds no unchanged image.
+        source = self.push({"Dockerfile": DOCKERFILE, "README": "new"},
+                           "deployed")
+        self.assertNotIn("STEP", source["log"])
 
     def plan_and_deploy_a_pasted_file(self):
         founded.write(self.host, {"pasted.json": json.dumps({

@@ -66,6 +66,11 @@ void PushCommit(Model& m, Push kind) {
   if (source.id.empty()) {
     AskForHead(m);
     m.Run(kFollowNews, FactsOfAll(m));
+  } else if (m.Chance(30)) {
+    // A load balancer that is down takes no call, and the poll finds the
+    // commit.
+    m.OneOf(m.stack.product.balancers)
+        ->CallHook(source.hook.substr(source.hook.find("news/")));
   } else if (m.Chance(70)) {
     const io::Instant began = m.now();
     const auto answer =
@@ -97,7 +102,7 @@ bool RollCommitBack(Model& m) {
       m.Run("rollback news", FactsOfAll(m) | kNoVersion | kMissing | kDefect);
   const bool goes_back = absl::StrContains(exit.output, "return to version");
   if (is_head && !before.operation.empty() && !before.is_submitted &&
-      news.git.commits.back().build_time > 1h)
+      news.git.commits.back().build_time > 60min)
     m.checks.WhenCalm("a rollback during a build keeps the running version",
                       *news.unsettled_since, !goes_back, exit.output);
   if (goes_back) {
@@ -139,7 +144,7 @@ std::string FindCommitUnderWay(Model& m) {
   const Followed& news = m.followed;
   const json::Value shown = m.Ask(kNewsSource);
   const auto source = client::As<client::Source>(shown);
-  const bool hangs = news.git.commits.back().build_time > 1h;
+  const bool hangs = news.git.commits.back().build_time > 60min;
   const bool is_over =
       source.commit == news.git.head() && (hangs || source.operation.empty()) &&
       !(source.retries && news.releases.at(HeadRelease(m)).works);
