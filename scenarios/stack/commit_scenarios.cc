@@ -58,6 +58,8 @@ SCENARIO(Commits, YieldToARollback) {
   s.Push({GitServer::ComposeOf(3), 20s}, "deploying");
   s.Run("rollback blog --dry-run");
   s.Expect(s.Run("rollback blog"), "cancel the build of commit c3");
+  s.Run("follow blog --now --detach");
+  s.Expect(s.Run("rollback blog"), "the running version stays");
   world.RunFor(40s);
   s.Expect(s.Run("follow blog"), "cancelled, commit c3");
   s.Expect(s.Starts("web"), "<1 2>");

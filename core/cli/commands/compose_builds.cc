@@ -90,7 +90,8 @@ void ComposeBuilds::ChooseRegistry(bool is_offline) {
   }
   if (!registry_.empty() || build_ == false || !has_build) return;
   if (!is_offline) options_.registry = RememberedRegistry();
-  if (options_.registry.empty() && needs_build)
+  // A follower has no login for pushing elsewhere.
+  if (options_.registry.empty() ? needs_build : options_.is_followed_commit)
     options_.registry = wire::kBuiltRegistry;
 }
 

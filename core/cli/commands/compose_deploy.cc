@@ -318,6 +318,7 @@ void ComposeDeploy::InspectMaster() {
 
 std::vector<Definition> ComposeDeploy::Translate(bool strict, bool dry_run) {
   dry_run_ = dry_run;
+  options_.is_followed_commit = !source_request_.empty() && !commit_.empty();
   project_ = compose::LoadProject(load_, files_, report_);
   FailOnErrors();
   const auto usual = compose::DefaultFiles(project_.directory, files_);

@@ -244,9 +244,10 @@ SourceAnswer AwaitSource(Session& session, const std::string& target,
 void CancelCommitInBuild(Session& session, const std::string& target,
                          bool dry_run,
                          client::Answer<client::RollbackChoice>& choice) {
-  session.Progress(absl::StrCat(
-      "cancel the build of commit ",
-      ShortCommit(std::string(choice.source["commit"].AsString()))));
+  const std::string commit(choice.source["commit"].AsString());
+  session.Progress(commit.empty()
+                       ? "cancel the deployment that was asked for"
+                       : "cancel the build of commit " + ShortCommit(commit));
   const json::Value answer = session.Check(session.Marathon(
       {.method = "POST",
        .target = absl::StrCat(

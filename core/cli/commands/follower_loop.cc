@@ -21,7 +21,7 @@ constexpr io::Duration kFollowerRound = std::chrono::seconds(1);
 constexpr io::Duration kFollowerMaxOutage = std::chrono::minutes(1);
 constexpr io::Duration kFollowerLookTimeout = std::chrono::minutes(2);
 constexpr io::Duration kFollowerFirstRetry = std::chrono::seconds(5);
-constexpr io::Duration kFollowerMaxSilence = std::chrono::hours(1);
+constexpr io::Duration kFollowerMaxWork = std::chrono::hours(1);
 
 class FollowerLoop {
  public:
@@ -41,7 +41,9 @@ class FollowerLoop {
       if (identity_.version < source_.follower_version) continue;
       if (work_) ReportWork();
       LookForCommit();
-      if (!work_ && follow::NeedsWork(source_)) StartWork();
+      // A commit may have ended the predecessor, so its correction goes first.
+      if (!work_ && follow::NeedsWork(source_) && (!look_ || look_->is_judged))
+        StartWork();
     }
   }
 
@@ -60,7 +62,8 @@ class FollowerLoop {
   struct Work {
     int64_t request = 0;
     std::string commit;
-    io::Instant last_output;
+    io::Instant began;
+    io::Instant last_output = began;
     follow::LogTail log = {};
     std::optional<bool> has_succeeded = {};
     std::unique_ptr<io::Job> job = {};
@@ -85,7 +88,7 @@ class FollowerLoop {
     const auto answer = client::Decode<client::Source>(std::move(body));
     const bool goes_on = work_ && !work_->has_succeeded &&
                          absl::IsUnavailable(answer.status()) &&
-                         Now() - work_->last_output < kFollowerMaxSilence;
+                         Now() - work_->began < kFollowerMaxWork;
     if (!answer.ok() && (goes_on || Now() - answered_ < kFollowerMaxOutage))
       return false;
     source_ = session_.Check(answer);
@@ -200,9 +203,9 @@ class FollowerLoop {
 
   void ReportWork() {
     Work& work = *work_;
-    if (!work.has_succeeded && Now() - work.last_output > kFollowerMaxSilence) {
+    if (!work.has_succeeded && Now() - work.began > kFollowerMaxWork) {
       work.job.reset();
-      work.log.Append("\nit was stopped after an hour without output\n");
+      work.log.Append("\nit was stopped after an hour\n");
       work.has_succeeded = false;
     }
     const std::optional<bool> has_succeeded = work.has_succeeded;

@@ -104,7 +104,9 @@ void TranslateImage(const Context& context, const Field& service, App& app) {
     context.result.built_images.insert(image);
   } else if (image.empty()) {
     const DeployedApp* deployed = options.cluster.project.Find(app.id);
-    if (!builder.empty() && deployed != nullptr) image = deployed->image;
+    // The deployed image would pass for that of the new commit.
+    if (!builder.empty() && deployed != nullptr && !options.is_followed_commit)
+      image = deployed->image;
     context.result.built_images.insert(image);
     if (image.empty())
       service.Refuse(

@@ -52,6 +52,7 @@ struct TranslateOptions {
   // The ids of the apps that may not have their services' names on the networks
   // of other projects.
   std::set<std::string> unnamed_outside;
+  bool is_followed_commit = false;
 };
 
 struct Build {

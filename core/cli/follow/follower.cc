@@ -16,7 +16,7 @@ bool ShouldBegin(const client::Source& source, const std::string& head,
   if (source.hold || source.is_busy) return false;
   if (head == source.commit) return is_pushed && source.retries && !silence;
   // Frequent pushes must not keep every build from finishing.
-  return silence ? *silence >= kSilenceOfHungBuild : !NeedsWork(source);
+  return !silence || *silence >= kSilenceOfHungBuild;
 }
 
 bool NeedsWork(const client::Source& source) {

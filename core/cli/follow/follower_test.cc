@@ -30,7 +30,7 @@ TEST(ShouldBegin, FollowsTheTable) {
       {"a correction", failed, "b", {}, false, true},
       {"a build that advances", building, "b", 10s, true, false},
       {"a build that hangs", building, "b", 3min, false, true},
-      {"a predecessor's build", building, "b", {}, true, false},
+      {"a predecessor's build", building, "b", {}, true, true},
       {"a long migration", busy, "b", 30min, true, false},
       {"a deployment that cannot run", submitted, "b", {}, false, true},
       {"a hook after a failed deployment", failed, "a", {}, true, false},

@@ -246,18 +246,22 @@ void CheckAbandonedVolumes(Review& review) {
       };
       if (!mount->read_only && !review.state.CopiesOf(source.name).empty() &&
           std::ranges::none_of(review.defined, takes_over))
-        left[mount->container_path] = source.name;
+        left[mount->container_path + "/"] = source.name;
     }
   }
   for (const auto& [before, after] : review.defined) {
     for (const auto& [source, mount] : DataMountsOf(*after)) {
-      if (!source.is_named || !left.contains(mount->container_path) ||
+      const std::string path = mount->container_path + "/";
+      const auto old = std::ranges::find_if(left, [&](const auto& each) {
+        return each.first.starts_with(path) || path.starts_with(each.first);
+      });
+      if (!source.is_named || old == left.end() ||
           !review.state.CopiesOf(source.name).empty())
         continue;
       review.Object(
           after->id,
           StrCat("It would start on the new, empty volume ", source.name,
-                 ", while the data stays in ", left.at(mount->container_path),
+                 ", while the data stays in ", old->second,
                  "; keep the volume's name, or add --replace-volumes"));
     }
   }

@@ -42,8 +42,16 @@ std::string ProjectToRollBack(const Call& call) {
   return service ? ProjectOf(service) : call.id;
 }
 
-const records::Operation* CommitInBuild(const Call& call) {
-  return call.engine.commits().Building(ProjectToRollBack(call));
+// It stands for the operation of a commit that is not known yet.
+constexpr char kNextCommit[] = "commit-next";
+
+// The operation of the commit that has yet to be submitted, or "".
+std::string CommitInBuild(const Call& call) {
+  const std::string project = ProjectToRollBack(call);
+  if (const records::Operation* commit =
+          call.engine.commits().Building(project))
+    return IdOf(*commit);
+  return call.engine.commits().AwaitsHead(project) ? kNextCommit : "";
 }
 
 absl::Status NoVersionToRestore(const Call& call, const std::string& version) {
@@ -169,8 +177,8 @@ absl::StatusOr<RollbackChoice> ChooseRollback(const Call& call) {
                      "one, or name a VERSION with --force"));
   }
   if (!running.empty()) return RollbackChoice{.deployment = *running.begin()};
-  if (const records::Operation* commit = CommitInBuild(call))
-    return RollbackChoice{.operation = IdOf(*commit)};
+  if (const std::string commit = CommitInBuild(call); !commit.empty())
+    return RollbackChoice{.operation = commit};
   RETURN_IF_ERROR(CheckLastRollbackEnded(call));
   const std::string previous = PreviousVersion(call);
   if (previous.empty()) return NoVersionToRestore(call, "");
@@ -315,16 +323,21 @@ http::Response RestoreEarlierVersion(const Call& call,
 // If the build has just ended, the answer names the deployment to undo instead.
 http::Response CancelBuild(const Call& call, const std::string& id) {
   const std::string project = ProjectToRollBack(call);
+  const records::Operation* commit =
+      id == kNextCommit ? call.engine.commits().Running(project) : nullptr;
   for (const auto& [number, each] : call.engine.operations().all()) {
-    if (IdOf(each) != id || !each.has_commit() || each.subject() != project)
-      continue;
-    if (!each.has_deployment() && !call.query.Flag("dryRun"))
-      call.engine.commits().Overrule(project);
-    return ObjectResponse([&, &commit = each](ObjectWriter& out) {
-      out.Put("operation", id).PutIfSet("deployment", commit.deployment());
-    });
+    if (IdOf(each) == id && each.has_commit() && each.subject() == project)
+      commit = &each;
   }
-  return MessageResponse(404, "?operation= must name a commit of the project");
+  if (commit == nullptr && id != kNextCommit)
+    return MessageResponse(404,
+                           "?operation= must name a commit of the project");
+  const std::string deployment = commit != nullptr ? commit->deployment() : "";
+  if (deployment.empty() && !call.query.Flag("dryRun"))
+    call.engine.commits().Overrule(project);
+  return ObjectResponse([&](ObjectWriter& out) {
+    out.Put("operation", id).PutIfSet("deployment", deployment);
+  });
 }
 
 }  // namespace
@@ -336,15 +349,16 @@ http::Response GetRollback(const Call& call) {
     if (!choice.ok()) return;
     out.PutIfSet("deployment", choice->deployment);
     out.PutIfSet("version", choice->version);
-    const records::Operation* commit = CommitInBuild(call);
-    if (commit == nullptr) return;
-    out.Put("operation", IdOf(*commit)).Put("commit", commit->commit());
+    if (CommitInBuild(call).empty()) return;
+    out.Put("operation", CommitInBuild(call));
+    out.PutIfSet(
+        "commit",
+        call.engine.sources().Find(ProjectToRollBack(call))->record.commit());
     // The command of 3.3 shows this, and later ones cancel the commit.
     if (!choice->operation.empty())
-      out.Put("obstacle",
-              absl::StrCat("a commit is being built; cancel it with 'mesos "
-                           "operations cancel ",
-                           IdOf(*commit), "', or name a VERSION"));
+      out.Put(
+          "obstacle",
+          "a commit is being built; cancel its operation, or name a VERSION");
   });
 }
 

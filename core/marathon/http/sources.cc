@@ -137,7 +137,8 @@ std::string StatusOfSource(const Call& call, const std::string& id,
              : "";
 }
 
-// The programs of 3.3 know six states, and take a held commit for deployed.
+// The programs of 3.3 know six states. They take a held commit for deployed,
+// and one that cannot run for failed.
 void WriteProgress(const Call& call, const std::string& id,
                    const SourceRecord& record, ObjectWriter& out) {
   const Commits& commits = call.engine.commits();
@@ -151,7 +152,9 @@ void WriteProgress(const Call& call, const std::string& id,
       held.empty() ? NameOfState(record.state()) : "deployed";
   const std::string status =
       held.empty() ? StatusOfSource(call, id, record) : "held";
-  out.Put("state", state).Put("status", status.empty() ? state : status);
+  const bool is_stuck = is_submitted && held.empty() && !commits.IsBusy(id);
+  out.Put("state", is_stuck ? std::string("failed") : state);
+  out.Put("status", status.empty() ? state : status);
   out.PutIfSet("heldServices", held);
   if (running != nullptr) out.Put("operation", IdOf(*running));
   if (is_submitted) out.Put("deploymentId", running->deployment());

@@ -118,6 +118,8 @@ void Commits::Begin(const std::string& id, Source& source,
       source.progress().replaces_volumes() &&
       commit == (source.commit().empty() ? source.progress().former_commit()
                                          : source.commit()));
+  const auto& proposed = projects_.Get(id).proposed;
+  progress.set_overlaps(proposed && proposed->source.commit == commit);
   progress.set_operation(operations_.TrackCommit(id, commit).number());
   *source.mutable_progress() = progress;
   source.set_state(Source::DEPLOYING);
@@ -141,7 +143,11 @@ void Commits::OnReport(const std::string& id, const Report& report) {
       source.set_hold(true);
       return Request(id, source);
     }
-    if (is_new || WillRetry(source)) Begin(id, source, commit);
+    if (source.commit().empty() && source.progress().is_cancelled()) {
+      source.set_commit(commit);  // It was overruled before it was known.
+    } else if (is_new || WillRetry(source)) {
+      Begin(id, source, commit);
+    }
     return Save(id, source);
   }
   if (report.log) {
@@ -175,7 +181,8 @@ void Commits::OnBuildEnded(const std::string& id, Source& source,
   if (has_succeeded) {
     operation.clear_steps();
     RecordVersion(operation, source);
-  } else {
+  } else if (!source.progress().overlaps()) {
+    // Otherwise the failure may be that of the earlier deployment.
     source.mutable_progress()->set_failed_builds(
         source.progress().failed_builds() + 1);
     RetryLater(id, source);
@@ -283,14 +290,16 @@ void Commits::RecordVersion(Operation& operation, Source& source) const {
 void Commits::Overrule(const std::string& id) {
   if (sources_.Find(id) == nullptr) return;
   Source source = sources_.Find(id)->record;
-  const bool awaits_head =
+  const bool lacks_head =
       source.commit().empty() && !source.progress().former_commit().empty();
-  if (source.hold() ||
-      (!awaits_head && Building(id) == nullptr && !WillRetry(source)))
+  if (source.hold() || source.progress().is_cancelled() ||
+      (!lacks_head && Building(id) == nullptr && !WillRetry(source)))
     return;
   constexpr char kReason[] = "a user's command has overruled it";
   CancelRunning(id, kReason);
-  if (awaits_head) source.set_commit(source.progress().former_commit());
+  // After a failed fetch, the next head may be much younger than this command.
+  if (lacks_head && !AwaitsHead(id))
+    source.set_commit(source.progress().former_commit());
   source.set_request(source.request() + 1);
   SetOutcome(absl::CancelledError(kReason), source);
   Save(id, source);
@@ -334,6 +343,13 @@ const records::Operation* Commits::Running(const std::string& id) const {
 const records::Operation* Commits::Building(const std::string& id) const {
   const Operation* running = Running(id);
   return running != nullptr && !running->has_deployment() ? running : nullptr;
+}
+
+bool Commits::AwaitsHead(const std::string& id) const {
+  const Sources::Source* source = sources_.Find(id);
+  return source != nullptr && source->record.state() == Source::WAITING &&
+         !source->record.hold() &&
+         !source->record.progress().former_commit().empty();
 }
 
 // The follower's command gives up on a definition that cannot run.

@@ -69,6 +69,8 @@ class Commits {
   // These are null unless the project has such an operation.
   const Operation* Running(const std::string& id) const;
   const Operation* Building(const std::string& id) const;
+  // A user has asked for the branch's head, which is not known yet.
+  bool AwaitsHead(const std::string& id) const;
   // Whether a newer commit should wait for the running deployment.
   bool IsBusy(const std::string& id) const;
   bool IsRolledBack(const std::string& id) const;
