@@ -11,9 +11,13 @@
 namespace quorate::prod {
 
 inline constexpr char kBuildahScript[] = R"sh(
-REGISTRY_AUTH_FILE=/proc/1/fd/3
-export REGISTRY_AUTH_FILE
 exec 3<&0 </dev/null
+export REGISTRY_AUTH_FILE=/proc/1/fd/3
+# A step that was killed has left its empty cgroups.
+for each in "$STORE"/runc/*; do
+  [ ! -d "$each" ] || runc --root="$STORE/runc" delete "${each##*/}" ||
+    rm -r "$each"
+done
 ("$@" 3<&-)
 exit
 )sh";
@@ -27,7 +31,7 @@ if grep -q docker0: /proc/net/dev; then
   echo "a second Docker would remove docker0; enable the cluster's network" >&2
   exit 1
 fi
-for each in /run/docker /run/containerd; do
+for each in /run/docker /run/containerd /run/runc; do
   mkdir -p $each
   mount -t tmpfs -o mode=700 tmpfs $each
 done
@@ -49,6 +53,7 @@ fi
 
 dockerd --config-file=/run/docker/daemon.json --host=$DOCKER_HOST \
   --data-root="$STORE/docker" --exec-root=/run/docker --pidfile=/run/docker/pid \
+  --userland-proxy=false \
   --bridge=none --iptables=false --ip6tables=false --ip-forward=false \
   --exec-opt=native.cgroupdriver=cgroupfs --cgroup-parent="/$CGROUP" \
   >"$STORE/dockerd.log" 2>&1 3<&- &

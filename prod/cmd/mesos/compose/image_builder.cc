@@ -315,6 +315,8 @@ class ImageBuild {
     utsname host = {};
     if (uname(&host) != 0) return ErrnoStatus(errno, "uname");
     BuilderWords words = With({"build", "--tag=" + repository_});
+    if (is_follower() && is_buildah())
+      words.push_back("--runtime-flag=root=" + store_ + "/runc");
     const std::string limits = BuildVariable("QUORATE_BUILD_FLAGS");
     for (const absl::string_view flag :
          absl::StrSplit(limits, ' ', absl::SkipEmpty())) {
@@ -334,6 +336,7 @@ class ImageBuild {
     words.insert(words.end(), {"--", build_.context});
     if (!is_follower())
       return ToolCall{.arguments = words, .input = build_.input};
+    variables_["STORE"] = store_;
     if (!is_buildah()) DescribeDaemon();
     words.insert(words.begin(),
                  {"unshare", "--pid", "--kill-child", "--mount-proc", "sh",
@@ -356,7 +359,6 @@ class ImageBuild {
     variables_["CGROUP"] =
         "quorate-build-" +
         compose::BaseName(repository_.substr(0, repository_.rfind('/')));
-    variables_["STORE"] = store_;
     variables_["ARCHIVE"] = archive();
     variables_["IMAGE"] = repository_ + ":latest";
   }
