@@ -42,6 +42,8 @@ TREES = {
     "without images": (DEBIAN_12, f"{_BASE}, {_TRANSFERS}, busybox"),
     "without transfers": (DEBIAN_12, f"{_BASE}, {_IMAGES_AND_HTTPS}"),
     "docker": (DEBIAN_13, _DOCKER),
+    "builders": (DEBIAN_13, _DOCKER,
+                 "buildah, docker-buildx, docker-registry, git"),
     "ufw": (DEBIAN_13, _DOCKER, "ufw"),
     "kernel": (DEBIAN_13, f"{_HOST}, apparmor, docker-registry, kmod, "
                "linux-image-cloud-amd64, udev"),
