@@ -96,7 +96,8 @@ std::optional<RunSpec> SentService::InDeployedTranslation() const {
 ServiceOrigin SentService::OriginAfter(const Change& change) const {
   ServiceOrigin next = {.translation = translation,
                         .built = built,
-                        .features = FeaturesOf(spec, spec.instances)};
+                        .features = FeaturesOf(spec, spec.instances),
+                        .sources = sources.empty() ? origin.sources : sources};
   if (!HaveContainers(*this)) return next;
   if (!built &&
       deployed->app()->container->image == spec.app()->container->image)

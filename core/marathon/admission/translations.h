@@ -19,8 +19,9 @@ struct SentService {
   RunSpec spec;
   std::string translation;  // Empty unless `mesos deploy` has sent it.
   std::optional<bool> built;
-  RunSpecPtr deployed;   // Null for a new service.
-  ServiceOrigin origin;  // That of `deployed`.
+  RunSpecPtr deployed;       // Null for a new service.
+  ServiceOrigin origin;      // That of `deployed`.
+  std::string sources = {};  // As in ServiceOrigin.
 
   // `spec` without the differences from `deployed` that their translations
   // explain. No value if there are none.

@@ -65,6 +65,7 @@ SentService DescribeSentService(const Call& call, const RunSpec& spec) {
   SentService sent = {spec, TranslationOfClient(call)};
   if (call.query.Last("translation"))
     sent.built = std::ranges::count(call.query.All("built"), spec.id) > 0;
+  sent.sources = call.query.Last("sources" + spec.id).value_or("");
   const RunSpecPtr deployed = call.catalog().FindSpec(spec.id);
   if (ProjectOf(deployed) != call.id) return sent;
   sent.deployed = deployed;
@@ -230,6 +231,7 @@ void WriteOrigins(const ServiceOrigins& origins, ObjectWriter& out) {
     all.Object(id)
         .PutIfSet("translation", origin.translation)
         .PutIfSet("built", origin.built)
+        .PutIfSet("sources", origin.sources)
         .Put("features", origin.features);
   }
 }

@@ -45,6 +45,8 @@ struct ServiceOrigin {
   std::optional<uint32_t> other_translation;
   std::optional<bool> built;  // The commands of 3.3 and earlier do not say.
   std::vector<std::string> features;  // See FeaturesOf.
+  // "FINGERPRINT@DIGEST" of the last build that the command has reported.
+  std::string sources = {};
   bool operator==(const ServiceOrigin&) const = default;
 };
 using ServiceOrigins = std::map<std::string, ServiceOrigin>;  // By id.

@@ -297,6 +297,7 @@ ServiceOrigin DecodeOrigin(const records::ProjectVersion::Origin& record) {
   if (record.has_other_translation())
     origin.other_translation = record.other_translation();
   if (record.has_built()) origin.built = record.built();
+  origin.sources = record.sources();
   return origin;
 }
 
@@ -348,6 +349,7 @@ records::ProjectVersion EncodeProjectVersion(int64_t number,
     records::ProjectVersion::Origin& stored = *record.add_origins();
     stored.set_id(id);
     stored.set_translation(origin.translation);
+    if (!origin.sources.empty()) stored.set_sources(origin.sources);
     if (origin.other_translation)
       stored.set_other_translation(*origin.other_translation);
     if (origin.built) stored.set_built(*origin.built);
