@@ -121,6 +121,8 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
                            const DeployOptions& options) {
   Session::Client& client = session.marathon();
   DeployOptions asking = options;
+  if (!options.dry_run && options.follow.empty())
+    asking.request_id = session.environment().random().Uuid();
   if (!asking.confirm) {
     asking.confirm = [&](absl::string_view question) {
       return session.shell().Confirm(question).value_or(true);

@@ -38,6 +38,8 @@ http::Request Put(const DefinitionFile& file, const DeployOptions& options,
   request.body = file.body;
   // Marathon tells the command of 3.1 by its absence.
   request.headers.Set("User-Agent", "mesos");
+  if (!options.request_id.empty())
+    request.headers.Set("Quorate-Request-Id", options.request_id);
   return request;
 }
 
@@ -250,6 +252,8 @@ void Deployer::Preview() {
 }
 
 void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
+  if (dry_run.source["repeated"].AsBool())
+    return Follow(dry_run.source["deploymentId"].AsString());
   std::vector<std::string> changes = ChangeLines(dry_run);
   for (const client::Change& change : dry_run.changes) {
     for (const client::FieldChange& field : change.fields) {
@@ -332,7 +336,11 @@ void Deployer::Submit() {
 
 void Deployer::OnSubmitted(
     const client::Answer<client::AcceptedChange>& answer) {
-  following_ = result_.deployment_id = Printable(answer.deployment_id);
+  Follow(answer.deployment_id);
+}
+
+void Deployer::Follow(absl::string_view deployment_id) {
+  following_ = result_.deployment_id = Printable(deployment_id);
   if (following_.empty()) {
     return Finish(Kind::kError, "Marathon's answer names no deployment");
   }

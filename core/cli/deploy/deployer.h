@@ -58,6 +58,8 @@ struct DeployOptions {
                      const std::string& line)>
       on_progress = nullptr;
   bool hides_image_label = false;  // Its change repeats that of the image.
+  // Unique to this change. With it, Marathon recognizes a repeated request.
+  std::string request_id = {};
 };
 
 struct DeployResult {
@@ -116,6 +118,7 @@ class Deployer {
   // Fails if another deployment has undone the file's unchanged definitions.
   void Recheck();
   void OnRechecked(const client::Answer<client::DryRun>& dry_run);
+  void Follow(absl::string_view deployment_id);
   void Poll();
   void OnProgress(const client::Answer<client::DeploymentProgress>& progress);
   void ReportCrash(const client::AppSummary& app, absl::string_view since);

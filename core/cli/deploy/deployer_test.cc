@@ -79,6 +79,16 @@ TEST_F(DeployerTest, ALostResponseStillReportsTheDeploymentsFailure) {
   EXPECT_EQ(result.message, "deployment d failed: late");
 }
 
+TEST_F(DeployerTest, ARepeatedRequestFollowsItsFirstDeployment) {
+  const DeployResult result = Deploy(
+      {{kDryRun, 200, kCreates},
+       {kPut, 503, "{}"},
+       {kDryRun, 200, R"({"changes":[],"repeated":true,"deploymentId":"d"})"},
+       {kPoll, 200, R"({"state":"failed","reason":"late"})"}},
+      {.request_id = "r"});
+  EXPECT_EQ(result.message, "deployment d failed: late");
+}
+
 TEST_F(DeployerTest, AnAnswerWithoutItsChangesIsNotTakenForNoChange) {
   const DeployResult result = Deploy({{kDryRun, 200, "{}"}});
   EXPECT_EQ(result.kind, Kind::kError);

@@ -451,6 +451,11 @@ absl::StatusOr<Submitted> Engine::Submit(const Edit& edit, bool force,
   return core_->deployer.Submit(edit, force, verify);
 }
 
+absl::StatusOr<Submitted> Engine::SubmitAs(std::string id, const Edit& edit,
+                                           bool force, bool verify) {
+  return core_->deployer.SubmitAs(std::move(id), edit, force, verify);
+}
+
 Version Engine::NextVersion() const { return core_->deployer.NextVersion(); }
 
 absl::Status Engine::Cancel(const std::string& deployment_id) {

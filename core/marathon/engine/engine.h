@@ -104,6 +104,9 @@ class Engine {
   // instances stay up.
   absl::StatusOr<Submitted> Submit(const Edit& edit, bool force,
                                    bool verify = false);
+  // Like Submit. The deployment gets `id`, unless that is empty or taken.
+  absl::StatusOr<Submitted> SubmitAs(std::string id, const Edit& edit,
+                                     bool force, bool verify);
   // The version that Submit would give to an edit now; for dry runs.
   Version NextVersion() const;
 

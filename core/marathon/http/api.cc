@@ -144,10 +144,11 @@ http::Response Run(const Route& route, const Call& call) {
                                    : absl::string_view(call.id);
   const absl::Status allowed =
       changes_id ? Affect(call, call.id) : call.caller.Check(route.need, id);
-  http::Response response =
-      allowed.ok() ? route.handler(call) : ErrorResponse(allowed);
-  framework_host::SetAffectedIds(call.affected, response);
-  return response;
+  std::optional<http::Response> response =
+      allowed.ok() ? AnswerIfRepeated(call) : ErrorResponse(allowed);
+  if (!response) response = route.handler(call);
+  framework_host::SetAffectedIds(call.affected, *response);
+  return *std::move(response);
 }
 
 // The master's requests need what /v2/quorate/drains needs.

@@ -4,9 +4,11 @@
 #include <ranges>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "core/crypto/secret.h"
 #include "core/haproxy/problems.h"
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/deployments/route_watch.h"
@@ -204,7 +206,32 @@ bool IsFromCommand31(const Call& call) {
          query == "force=true";
 }
 
+// Deriving the id lets every leader recognize the request. It is empty for a
+// request without an id.
+std::string DeploymentIdFor(const http::Request& request) {
+  const std::string key =
+      request.headers.Get("Quorate-Request-Id").value_or("");
+  if (key.empty()) return "";
+  const std::string text =
+      absl::StrCat(request.principal.value_or(""), "\n", key, "\n",
+                   request.method, request.path, "\n", request.body);
+  std::string id = absl::BytesToHexString(auth::Sha256(text)).substr(0, 32);
+  for (const size_t dash : {8U, 13U, 18U, 23U}) id.insert(dash, "-");
+  return id;
+}
+
 }  // namespace
+
+std::optional<http::Response> AnswerIfRepeated(const Call& call) {
+  const std::string id = DeploymentIdFor(call.request);
+  if (id.empty() || (!call.state().deployments.contains(id) &&
+                     call.state().FindOutcome(id) == nullptr))
+    return std::nullopt;
+  return ObjectResponse([&](ObjectWriter& out) {
+    out.Put("deploymentId", id).Put("repeated", true);
+    out.Put("changes", std::vector<std::string>());
+  });
+}
 
 absl::Status Affect(const Call& call, const std::string& id) {
   call.affected.insert(id);
@@ -286,7 +313,8 @@ http::Response Deploy(const Call& call, const RequestEdit& edit,
     return admitted.ok() ? DryRunResponse(call, *admitted)
                          : ErrorResponse(admitted.status());
   // The engine also counts the refusals.
-  const absl::StatusOr<Submitted> submitted = call.engine.Submit(
+  const absl::StatusOr<Submitted> submitted = call.engine.SubmitAs(
+      DeploymentIdFor(call.request),
       [&](const Catalog&, Version) -> absl::StatusOr<Change> {
         RETURN_IF_ERROR(admitted.status());
         return std::move(admitted->change);

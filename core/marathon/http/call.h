@@ -77,6 +77,10 @@ using Render = std::function<http::Response(const Submitted&)>;
 // {"version": ..., "deploymentId": ...}
 http::Response DeploymentResult(const Submitted& submitted);
 
+// Names the deployment that the same request, with the same Quorate-Request-Id,
+// has started. No value if there is none.
+std::optional<http::Response> AnswerIfRepeated(const Call& call);
+
 // From the parameters dryRun, force, verify, strict and replaceVolumes.
 Intent IntentOf(const Call& call, bool force_by_default = false);
 

@@ -246,6 +246,11 @@ Version Deployer::NextVersion() const {
 
 absl::StatusOr<Submitted> Deployer::Submit(const Edit& edit, bool force,
                                            bool verify) {
+  return SubmitAs("", edit, force, verify);
+}
+
+absl::StatusOr<Submitted> Deployer::SubmitAs(std::string id, const Edit& edit,
+                                             bool force, bool verify) {
   State& state = context_.state;
   absl::StatusOr<Change> change = edit(state.catalog, NextVersion());
   const size_t limit = context_.options.max_running_deployments;
@@ -256,7 +261,11 @@ absl::StatusOr<Submitted> Deployer::Submit(const Edit& edit, bool force,
     ++counters_.dismissed;
   RETURN_IF_ERROR(status);
   const std::set<std::string> locks = LocksOf(state, *change);
-  const std::string id = context_.random.Uuid();
+  // It is always drawn, so that later draws do not depend on the client.
+  const std::string random_id = context_.random.Uuid();
+  if (id.empty() || state.deployments.contains(id) ||
+      state.FindOutcome(id) != nullptr)
+    id = random_id;
   const auto stored = std::make_shared<const Change>(*std::move(change));
   const DeploymentPlan draft{.id = id, .change = stored, .verify = verify};
   return locks.empty() ? Start(stored, draft)

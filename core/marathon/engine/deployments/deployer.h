@@ -46,6 +46,8 @@ class Deployer {
   // See Engine.
   absl::StatusOr<Submitted> Submit(const Edit& edit, bool force,
                                    bool verify = false);
+  absl::StatusOr<Submitted> SubmitAs(std::string id, const Edit& edit,
+                                     bool force, bool verify);
   Version NextVersion() const;
   absl::Status Cancel(const std::string& id);
   absl::StatusOr<Submitted> RollBack(const std::string& id);
