@@ -93,16 +93,20 @@ class Session {
   bool json() const { return json_; }
   // Precedes Parse.
   void set_default_timeout(io::Duration time) { timeout_ = time; }
+  // Replaces the built-in times below, and does not count for has_timeout.
+  void set_fallback_timeout(io::Duration time) { fallback_timeout_ = time; }
   // True if --timeout or set_default_timeout has chosen the time.
   bool has_timeout() const { return timeout_.has_value(); }
   // For one request to a master or an agent.
   io::Duration timeout() const {
-    return timeout_.value_or(std::chrono::seconds(5));
+    return timeout_.value_or(
+        fallback_timeout_.value_or(std::chrono::seconds(5)));
   }
   // For one request to Marathon or Chronos, whose standby may hold it for 10 s
   // during an election.
   io::Duration framework_timeout() const {
-    return timeout_.value_or(std::chrono::seconds(30));
+    return timeout_.value_or(
+        fallback_timeout_.value_or(std::chrono::seconds(30)));
   }
   const std::string& authorization() const { return authorization_; }
 
@@ -267,6 +271,7 @@ class Session {
   std::optional<std::string> profile_;
   std::optional<std::string> credential_;
   std::optional<flags::Duration> timeout_;
+  std::optional<io::Duration> fallback_timeout_;
   bool json_ = false;
   bool output_is_reserved_ = false;
   size_t live_rows_ = 0;

@@ -35,7 +35,7 @@ void AdaptTimeoutToHost(Session& session) {
   // A command that has started quickly does not pay for the measurement.
   if (TimeInRunQueue() > std::chrono::milliseconds(80) &&
       IsShortOfCpu(session.clock()))
-    session.set_default_timeout(std::chrono::minutes(1));
+    session.set_fallback_timeout(std::chrono::minutes(1));
 }
 
 absl::Status RepeatWhileHostIsSlow(
