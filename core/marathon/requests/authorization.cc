@@ -17,6 +17,7 @@
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/networking.h"
 #include "core/overlay/names.h"
@@ -221,9 +222,13 @@ absl::Status CheckNewName(const Caller& caller, const Catalog& catalog,
 }
 
 // The longest path wins, so a new route takes requests from a shorter one.
+// Teams may share a site in this way, unless the owner of that route objects.
 absl::Status CheckNewRoute(const Caller& caller, const Catalog& catalog,
                            const std::string& id, const std::string& claim) {
   for (const std::string& rival : catalog.claims().ReceiversOf(claim)) {
+    const RunSpecPtr owner = catalog.FindSpec(rival);
+    const auto label = owner->labels.find(kExclusivePathsLabel);
+    if (label == owner->labels.end() || label->second != "true") continue;
     if (caller.May(Right::kDeploy, rival)) continue;
     return rights::NotAuthorized(absl::StrCat(
         "'", id, "' would take the requests for ", rights::QuotedText(claim),

@@ -335,12 +335,17 @@ TEST_F(AuthorizationTest, AnotherTeamsClaimsCannotBeJoined) {
 }
 
 TEST_F(AuthorizationTest, AnotherTeamsPathsCannotBeTaken) {
-  const auto route = [](const char* id, const char* path) {
-    return absl::StrCat("'id': '", id, "', 'ports': [0], 'labels': {",
+  const auto route = [](const char* id, const char* path,
+                        const char* labels = "") {
+    return absl::StrCat("'id': '", id, "', 'ports': [0], 'labels': {", labels,
                         "'HAPROXY_0_VHOST': 'shop.test', 'HAPROXY_0_PATH': '",
                         path, "'}");
   };
-  ASSERT_EQ(c_.PostApp(AppWith(route("/pay", "/pay"))), "ok");
+  ASSERT_EQ(c_.PostApp(AppWith(
+                route("/pay", "/pay", "'QUORATE_EXCLUSIVE_PATHS': 'true', "))),
+            "ok");
+  ASSERT_EQ(c_.PostApp(AppWith(route("/blog", "/blog"))), "ok");
+  EXPECT_EQ(OfApp(route("/prod/shop/web", "/blog/shop")), "ok");
   ASSERT_EQ(c_.PostApp(AppWith(route("/prod/shop/cart", "/pay/cart"))), "ok");
   for (const char* path : {"/pay/a", "/pay/login", "/payment"}) {
     EXPECT_TRUE(

@@ -47,6 +47,7 @@ constexpr LabelRule kLabelRules[] = {
     {kTimeZoneLabel},
     {kOneOffLabel, {"false", "true"}},
     {kComposeFileLabel},
+    {kExclusivePathsLabel, {"false", "true"}},
     {kImageLabel},
     {"QUORATE_RESTARTED_AT"}};
 

@@ -30,6 +30,7 @@ inline constexpr char kScheduleLabel[] = "QUORATE_SCHEDULE";
 inline constexpr char kTimeZoneLabel[] = "QUORATE_TIME_ZONE";
 inline constexpr char kHooksLabel[] = "QUORATE_HOOKS";
 inline constexpr char kEndpointModeLabel[] = "QUORATE_ENDPOINT_MODE";
+inline constexpr char kExclusivePathsLabel[] = "QUORATE_EXCLUSIVE_PATHS";
 inline constexpr char kComposeStepsLabel[] = "QUORATE_COMPOSE_STEPS";
 inline constexpr char kComposeOriginLabel[] = "QUORATE_COMPOSE_ORIGIN";
 

@@ -66,6 +66,7 @@ TEST(Encoding, EachLabelBecomesAField) {
                                        ? std::string(rule.choices[1])
                                        : absl::StrCat(spec.labels.size()));
   spec.labels.erase("QUORATE_RESTARTED_AT");
+  spec.labels.erase(kExclusivePathsLabel);  // It stays a label of the user.
   spec.labels["QUORATE_IMAGE"] = "digest=sha256:1 name=redis";
   std::get<App>(spec.body).container.emplace().image.emplace().name = "redis";
   EXPECT_EQ(DecodeService(spec).labels, Labels());
