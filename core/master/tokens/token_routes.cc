@@ -198,9 +198,10 @@ TokenRoutes::Logins TokenRoutes::DispensableLogins(const Token& added) const {
   }
   Logins logins;
   for (const auto& [id, token] : tokens) {
-    if (token.description() == kPlainLogin && !HasExpired(token) &&
+    if (token.description() == kPlainLogin &&
+        token.principal() == added.principal() && !HasExpired(token) &&
         !parents.contains(id) && !ending_.contains(id))
-      logins[token.principal()].emplace(token.created().nanoseconds(), id);
+      logins.emplace(token.created().nanoseconds(), id);
   }
   return logins;
 }
@@ -225,17 +226,12 @@ absl::Status TokenRoutes::MakeRoom(const Token& added) {
     if (token.principal() == principal) ++own;
   }
   if (all < kMaxTokens && own < kMaxTokensPerPrincipal) return absl::OkStatus();
-  Logins logins = DispensableLogins(added);
-  const auto* chosen = &logins[principal];
-  // At the cluster's limit, whoever has the most logins loses one, but not the
-  // only one.
-  for (const auto& [other, ids] : logins) {
-    if (own < kMaxTokensPerPrincipal &&
-        ids.size() > std::max<size_t>(chosen->size(), 1))
-      chosen = &ids;
-  }
-  if (!chosen->empty()) {
-    End(chosen->begin()->second);
+  const bool is_login = added.creator() == principal &&
+                        (added.description() == kPlainLogin ||
+                         added.description() == auth::kSessionDescription);
+  const Logins logins = DispensableLogins(added);
+  if (is_login && !logins.empty()) {
+    End(logins.begin()->second);
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(absl::StrCat(

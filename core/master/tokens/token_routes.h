@@ -44,11 +44,10 @@ class TokenRoutes {
   void LogOut(const http::Request& request, http::Responder responder);
   // The token that the request asks for, without its id and hash.
   absl::StatusOr<Token> Requested(const http::Request& request) const;
-  // At a limit, ends a login to make room for `added`, or else fails.
+  // At a limit, a login ends an earlier one of its user. All else fails.
   absl::Status MakeRoom(const Token& added);
-  // The ids of the plain logins on which no token depends, by principal and
-  // age.
-  using Logins = std::map<std::string, std::multimap<int64_t, std::string>>;
+  // The ids of the principal's plain logins on which no token depends, by age.
+  using Logins = std::multimap<int64_t, std::string>;
   Logins DispensableLogins(const Token& added) const;
   void End(const std::string& id);
   bool HasExpired(const Token& token) const;
