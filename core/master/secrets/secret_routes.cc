@@ -437,7 +437,9 @@ void SecretRoutes::Destroy(std::list<std::string> names, Responder responder) {
 }
 
 void SecretRoutes::Prune() {
-  std::multimap<int64_t, std::pair<std::string, size_t>, std::greater<>>
+  // The users' own values get room first, and then those that expire last.
+  std::multimap<std::pair<bool, int64_t>, std::pair<std::string, size_t>,
+                std::greater<>>
       by_expiry;
   std::map<std::string, int64_t> latest;  // The highest version of each name.
   std::set<std::string> automatic;
@@ -447,7 +449,8 @@ void SecretRoutes::Prune() {
     int64_t& version = latest[NameBeforeDeletion(name)];
     version = std::max(version, VersionOfKept(name));
     by_expiry.insert(
-        {ExpiryOf(secret).nanoseconds(), {name, ValueBytes(secret)}});
+        {{!IsAutomaticSecret(secret), ExpiryOf(secret).nanoseconds()},
+         {name, ValueBytes(secret)}});
   }
   const int64_t now = MakeTime(context_.clock().WallNow()).nanoseconds();
   const auto fits = [](Amount& used, size_t bytes, Amount limit) {
@@ -458,7 +461,8 @@ void SecretRoutes::Prune() {
   std::map<std::string, Amount> teams;
   std::map<std::string, int> collected;  // By stem.
   int pruned = 0;
-  for (const auto& [expiry, entry] : by_expiry) {
+  for (const auto& [rank, entry] : by_expiry) {
+    const int64_t expiry = rank.second;
     const auto& [name, bytes] = entry;
     const bool is_surplus =
         automatic.contains(name) &&
