@@ -158,6 +158,11 @@ problems::SecretSearch FrameworkReports::UsersOf(
         search.users.insert(text::Escaped(user));
     }
   }
+  // A spare may be the real framework, whose store is yet to be put back.
+  for (const auto& [id, framework] : context_.cluster.frameworks()) {
+    if (Reports(*framework) && IsSpare(context_.cluster, *framework))
+      search.need = problems::SecretNeed::kNeeded;
+  }
   // Joined hosts have a Marathon, also before it has found a new leader.
   if (search.silent.empty() && !context_.registry->state().hosts().empty() &&
       std::ranges::none_of(sources_, [](const auto& each) {
