@@ -440,6 +440,17 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
       const std::string obstacle = WriteObstacle(address_, candidate_.log());
       if (!obstacle.empty()) return responder.Send(Error(503, obstacle));
     }
+    // The room that is left in the journal is for requests that free space.
+    const bool may_free_space = request.method == "DELETE" ||
+                                request.path.ends_with("/delete") ||
+                                request.path.ends_with("::stop");
+    if (!reads && !may_free_space && candidate_.log() != nullptr &&
+        candidate_.log()->status().appends_on_full_disk) {
+      return responder.Send(Error(
+          503, absl::StrCat("Too few replicas can store changes (", address_,
+                            ": disk full). Make space on the full disk; "
+                            "deletions are still accepted.")));
+    }
     if (reads && rules_ != nullptr) {
       streams_.Watch(responder,
                      [this, rules = rules_] { return rules == rules_; });
