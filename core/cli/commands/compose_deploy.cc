@@ -488,11 +488,19 @@ void ComposeDeploy::PlacePins() {
 std::vector<std::string> ComposeDeploy::Prepare(const DefinitionFile& request,
                                                 const DeployOptions& options,
                                                 const ImportDirectory& import) {
+  const auto ask_master = [&](const http::Request& question) -> json::Value {
+    const io::Instant deadline = session_.clock().Now() + Deployer::kMaxOutage;
+    for (;; session_.Sleep(Deployer::kPollInterval)) {
+      const auto answer = session_.MasterJson(question);
+      if (!absl::IsUnavailable(answer.status()) ||
+          session_.clock().Now() >= deadline)
+        return session_.Check(answer);
+    }
+  };
   std::set<std::string> missing;
   for (const auto& [name, value] : translation_.secrets) missing.insert(name);
   if (!missing.empty() && options_.cluster.secrets) {
-    const json::Value list =
-        session_.Check(session_.MasterJson({.target = "/secrets"}));
+    const json::Value list = ask_master({.target = "/secrets"});
     for (const json::Value& secret : list["secrets"].items()) {
       const std::string name(secret["name"].AsString());
       missing.erase(name);
@@ -504,19 +512,18 @@ std::vector<std::string> ComposeDeploy::Prepare(const DefinitionFile& request,
   const auto store_secrets = [&] {
     for (const auto& [name, value] : translation_.secrets) {
       if (missing.erase(name) > 0) session_.Progress("store secret " + name);
-      session_.Check(
-          session_.MasterJson({.method = "PUT",
-                               .target = "/secrets/" + name + "?automatic=true",
-                               .body = value}));
+      ask_master({.method = "PUT",
+                  .target = "/secrets/" + name + "?automatic=true",
+                  .body = value});
     }
   };
-  if (!moves_marathon_ && missing.empty() &&
-      translation_.placed_volumes.empty() && !has_imports()) {
-    store_secrets();
-    return {};
-  }
+  const bool only_renews = !moves_marathon_ && missing.empty() &&
+                           translation_.placed_volumes.empty() &&
+                           !has_imports();
+  if (only_renews && translation_.secrets.empty()) return {};
   const DeployResult trial = PreviewSilently(session_, request, options);
   if (trial.kind == DeployResult::Kind::kError) session_.Fail(trial.message);
+  if (only_renews && trial.dry_run["changes"].items().empty()) return {};
   has_consent_ = HasTwoWriters(trial.dry_run);
   if (has_consent_ && session_.shell().Confirm(
                           absl::StrCat(absl::StrJoin(trial.warnings, "\n"),
