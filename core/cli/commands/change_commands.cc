@@ -469,9 +469,17 @@ void RunJob(Session& session) {
   const auto before = session.Check(FetchRuns(session, job));
   const uint64_t previous =
       before.runs.empty() ? 0 : before.runs.front().number;
-  session.Check(session.Chronos(
+  const auto queued = session.Chronos(
       {.method = "PUT",
-       .target = job.Path() + "?arguments=" + http::PercentEncode(arguments)}));
+       .target = job.Path() + "?arguments=" + http::PercentEncode(arguments)});
+  if (absl::IsUnavailable(queued.status()) ||
+      absl::IsDeadlineExceeded(queued.status())) {
+    session.Fail(absl::StrCat(
+        queued.status().message(), "; the run may be queued, so check with ",
+        problems::Advice(problems::Remedy::kShowOutput, job.FullName()),
+        " before you repeat it"));
+  }
+  session.Check(queued);
   if (detach) {
     return session.Show(
         ManualRunAfter(session, session.Check(FetchRuns(session, job)),
