@@ -135,6 +135,7 @@ void ComposeBuilds::Run(const compose::Translation& translation, bool dry_run) {
   ProjectImages images(session_, options_, builder_, translation.builds);
   for (const std::string& repository : order)
     options_.built[repository] = images.Provide(repository);
+  records_ = images.records();
   has_built_ = true;
 }
 
@@ -162,7 +163,21 @@ bool ComposeBuilds::RebuildForHosts(const compose::Translation& translation) {
   ProjectImages images(session_, options_, builder_, std::move(builds));
   for (const std::string& repository : order)
     options_.built[repository] = images.Provide(repository);
+  records_.insert(images.records().begin(), images.records().end());
   return true;
+}
+
+std::string ComposeBuilds::QueryOfSources(
+    const compose::Translation& translation) const {
+  std::string query;
+  for (const json::Value& app : translation.apps) {
+    const auto record = records_.find(
+        std::string(app["container"]["docker"]["image"].AsString()));
+    if (record != records_.end())
+      absl::StrAppend(&query, "sources", app["id"].AsString(), "=",
+                      record->second, "&");
+  }
+  return query;
 }
 
 }  // namespace quorate::cli::commands

@@ -7,6 +7,7 @@
 #ifndef QUORATE_CORE_CLI_COMMANDS_COMPOSE_BUILDS_H_
 #define QUORATE_CORE_CLI_COMMANDS_COMPOSE_BUILDS_H_
 
+#include <map>
 #include <optional>
 #include <string>
 
@@ -37,6 +38,8 @@ class ComposeBuilds {
   // Follows the lookup of the new images, and builds those again that are for
   // another architecture than the hosts'. Returns whether there were any.
   bool RebuildForHosts(const compose::Translation& translation);
+  // The parameters that make Marathon record the sources of the images.
+  std::string QueryOfSources(const compose::Translation& translation) const;
 
  private:
   // Empty unless `image` is the result of a build of this project.
@@ -53,6 +56,7 @@ class ComposeBuilds {
   std::string builder_;
   std::string kept_service_;
   bool has_built_ = false;
+  std::map<std::string, std::string> records_;  // See ProjectImages::records.
 };
 
 }  // namespace quorate::cli::commands

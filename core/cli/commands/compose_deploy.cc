@@ -442,6 +442,7 @@ DefinitionFile ComposeDeploy::Request(std::vector<Definition> services,
   moves_marathon_ = keeps_files && MustMoveMarathon(session_, translation_);
   file.target = absl::StrCat(
       path, QueryOfVerifiedRoute(options), QueryOfOrigins(translation_),
+      builds_.QueryOfSources(translation_),
       options_.replace_volumes ? "replaceVolumes=true&" : "",
       moves_marathon_ ? "movesMarathon=true&" : "");
   if (!source_request_.empty())

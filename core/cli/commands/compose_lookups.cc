@@ -209,6 +209,22 @@ void LookUpImages(Session& session, const std::string& group,
   }
 }
 
+std::string CurrentDigestOf(Session& session, const std::string& group,
+                            const std::string& image) {
+  compose::App question(group + "/image");
+  question.image() = {image, /*force_pull=*/true};
+  const auto app = question.ToJson();
+  if (!app.ok()) return "";
+  const LookupResult result = AwaitLookup(session, "/v2/quorate/images" + group,
+                                          {{image, *app}}, /*is_optional=*/true)
+                                  .front();
+  const auto found = marathon::DecodeResolvedImage(result.label);
+  // An answer with a warning may come from an agent's cache.
+  return found && result.state == "found" && result.message.empty()
+             ? found->digest
+             : "";
+}
+
 void CheckImagesOfJobs(Session& session, std::vector<Definition>& definitions) {
   for (Definition& job : definitions) {
     const std::string name(job.value["container"]["image"].AsString());

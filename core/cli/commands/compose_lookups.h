@@ -22,6 +22,10 @@ void LookUpHostPaths(Session& session, const std::string& group,
                      const compose::Translation& draft,
                      compose::TranslateOptions& options);
 
+// The digest that the registry of `image` gives now, or "" if it gives none.
+std::string CurrentDigestOf(Session& session, const std::string& group,
+                            const std::string& image);
+
 // Adds a warning to each job whose image its registry refuses. It may still be
 // pushed before the job is due.
 void CheckImagesOfJobs(Session& session, std::vector<Definition>& definitions);

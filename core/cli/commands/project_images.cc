@@ -4,13 +4,22 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/cli/commands/compose_lookups.h"
 #include "core/cli/commands/image_upload.h"
 #include "core/cli/compose/builders.h"
 #include "core/cli/compose/names.h"
+#include "core/client/projects.h"
 #include "core/wire/built_images.h"
 #include "io/status_macros.h"
 
 namespace quorate::cli::commands {
+namespace {
+
+std::string GroupOfRepository(const std::string& repository) {
+  return "/" + compose::BaseName(repository.substr(0, repository.rfind('/')));
+}
+
+}  // namespace
 
 ProjectImages::ProjectImages(Session& session,
                              const compose::TranslateOptions& options,
@@ -21,8 +30,7 @@ ProjectImages::ProjectImages(Session& session,
       builder_(std::move(builder)),
       builds_(std::move(builds)),
       sources_(session.shell().NewBuildSources()) {
-  if (sources_ != nullptr && uses_masters())
-    unpublished_ = sources_->UnpublishedImages(builder_);
+  if (sources_ != nullptr) unpublished_ = sources_->UnpublishedImages(builder_);
 }
 
 bool ProjectImages::uses_masters() const {
@@ -30,13 +38,23 @@ bool ProjectImages::uses_masters() const {
 }
 
 std::string ProjectImages::Fingerprint(const std::string& repository) {
-  if (sources_ == nullptr || !uses_masters() || inexact_.contains(repository))
-    return "";
-  const compose::Build& build = builds_.at(repository);
+  if (sources_ == nullptr || inexact_.contains(repository)) return "";
+  compose::Build build = builds_.at(repository);
   for (const std::string& image : build.outside_images) {
     if (unpublished_.contains(image)) return "";
   }
   std::string bases;
+  // With `pull: true`, a base image counts by its digest.
+  if (std::erase(build.flags, "--pull=true") > 0) {
+    const auto images = compose::PulledImagesOf(build);
+    if (!images) return "";
+    for (const std::string& image : *images) {
+      const std::string digest =
+          CurrentDigestOf(session_, GroupOfRepository(repository), image);
+      if (digest.empty()) return "";
+      bases += digest;
+    }
+  }
   for (const std::string& base : build.bases) {
     const std::string fingerprint = Fingerprint(base);
     if (fingerprint.empty()) return "";
@@ -89,8 +107,7 @@ absl::StatusOr<compose::Build> ProjectImages::Prepare(
   }
   if (!pull_settings_ && sources_ != nullptr && uses_masters()) {
     const auto text = ReadThroughFailover(
-        session_, "/images/" + compose::BaseName(repository.substr(
-                                   0, repository.rfind('/'))));
+        session_, "/images" + GroupOfRepository(repository));
     // Masters of 3.3 refuse the request, and the upload reports other refusals.
     if (absl::IsUnavailable(text.status())) return text.status();
     ASSIGN_OR_RETURN(pull_settings_, json::Parse(text.value_or("{}")));
@@ -107,6 +124,24 @@ absl::StatusOr<compose::Build> ProjectImages::Prepare(
   return build;
 }
 
+absl::StatusOr<std::string> ProjectImages::FindDeployed(
+    const std::string& repository, const std::string& fingerprint) {
+  const std::string group = GroupOfRepository(repository);
+  for (const compose::DeployedApp& app : options_.cluster.project.apps) {
+    if (!app.image.starts_with(repository + "@")) continue;
+    ASSIGN_OR_RETURN(
+        const json::Value stored,
+        session_.Marathon({.target = absl::StrCat(client::ProjectList::kPath,
+                                                  group, "?embed=origins")}));
+    if (stored["projects"][size_t{0}]["origins"][app.id]["sources"]
+                .AsString() ==
+            fingerprint + app.image.substr(repository.size()) &&
+        !CurrentDigestOf(session_, group, app.image).empty())
+      return app.image;
+  }
+  return absl::NotFoundError("it must be built");
+}
+
 absl::StatusOr<std::string> ProjectImages::Find(
     const std::string& repository, const std::string& fingerprint) {
   if (const std::string equal = EqualBuild(repository);
@@ -120,9 +155,11 @@ absl::StatusOr<std::string> ProjectImages::Find(
       !builds_.at(repository).host_platform.empty())
     return absl::NotFoundError("it must be built");
   const auto deployed = options_.built.find(repository);
-  auto image =
-      ReuseImage(session_, repository, fingerprint,
-                 deployed == options_.built.end() ? "" : deployed->second);
+  auto image = !uses_masters() ? FindDeployed(repository, fingerprint)
+                               : ReuseImage(session_, repository, fingerprint,
+                                            deployed == options_.built.end()
+                                                ? ""
+                                                : deployed->second);
   if (image.ok())
     session_.Progress("reuse " + repository +
                       ", which was built from the same sources");
@@ -135,7 +172,15 @@ absl::StatusOr<std::string> ProjectImages::Build(
   ASSIGN_OR_RETURN(compose::Build build, Prepare(repository));
   if (!uses_masters()) {
     build.same_as = EqualBuild(repository);
-    return session_.shell().BuildAndPush(builder_, repository, build);
+    build.on_hidden_steps = [&] { inexact_.insert(repository); };
+    auto pushed = session_.shell().BuildAndPush(builder_, repository, build);
+    // The files may also have been edited since the equal build.
+    if (Fingerprint(repository) != fingerprint ||
+        (!build.same_as.empty() &&
+         !records_[build.same_as + new_digests_.at(build.same_as)].starts_with(
+             fingerprint)))
+      inexact_.insert(repository);
+    return pushed;
   }
   ASSIGN_OR_RETURN(const ExportedImage image, session_.shell().BuildAndExport(
                                                   builder_, repository, build));
@@ -149,14 +194,17 @@ absl::StatusOr<std::string> ProjectImages::Build(
 std::string ProjectImages::Provide(const std::string& repository) {
   const std::string fingerprint = Fingerprint(repository);
   auto image = Find(repository, fingerprint);
-  if (image.ok()) return *image;
+  const bool is_new = !image.ok();
   // A needless build would replace the instances, so an outage causes none.
-  if (!absl::IsUnavailable(image.status()))
+  if (is_new && !absl::IsUnavailable(image.status()))
     image = Build(repository, fingerprint);
   if (!image.ok())
     session_.Fail(absl::StrCat("cannot build ", repository, ": ",
                                image.status().message()));
-  new_digests_[repository] = image->substr(repository.size());
+  const std::string digest = image->substr(repository.size());
+  if (is_new) new_digests_[repository] = digest;
+  if (!uses_masters() && !fingerprint.empty() && !inexact_.contains(repository))
+    records_[*image] = fingerprint + digest;
   return *image;
 }
 

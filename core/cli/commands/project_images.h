@@ -1,5 +1,5 @@
 // Provides the images of one deployment, with as few builds as possible: it
-// takes an image from the masters if its sources have not changed, and runs
+// takes an existing image if its sources have not changed, and runs
 // equal builds once.
 
 #ifndef QUORATE_CORE_CLI_COMMANDS_PROJECT_IMAGES_H_
@@ -27,6 +27,9 @@ class ProjectImages {
 
   // Returns the image's reference, or ends the command.
   std::string Provide(const std::string& repository);
+  // For marathon::ServiceOrigin::sources, by image. The masters' registry keeps
+  // its own record.
+  const std::map<std::string, std::string>& records() const { return records_; }
 
  private:
   bool uses_masters() const;
@@ -34,6 +37,9 @@ class ProjectImages {
   std::string Fingerprint(const std::string& repository);
   std::string EqualBuild(const std::string& repository) const;
   std::string DeployedPlatform(const std::string& repository) const;
+  // The deployed image, if it has these sources and is still in its registry.
+  absl::StatusOr<std::string> FindDeployed(const std::string& repository,
+                                           const std::string& fingerprint);
   // Also builds the bases that the builder does not have yet.
   absl::StatusOr<compose::Build> Prepare(const std::string& repository);
   absl::StatusOr<std::string> Find(const std::string& repository,
@@ -47,6 +53,7 @@ class ProjectImages {
   const std::map<std::string, compose::Build> builds_;  // By repository.
   const std::shared_ptr<compose::BuildSources> sources_;
   std::set<std::string> unpublished_;
+  std::map<std::string, std::string> records_;
   std::set<std::string>
       inexact_;  // Those whose fingerprints have proved wrong.
   std::optional<json::Value> pull_settings_;

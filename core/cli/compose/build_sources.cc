@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/cli/compose/dockerfile.h"
@@ -229,6 +230,37 @@ std::optional<std::string> FingerprintOf(const Build& build,
       !hash.AddTree(build.context, dockerfile.mounted).ok())
     return std::nullopt;
   return hash.Text();
+}
+
+std::optional<std::set<std::string>> PulledImagesOf(const Build& build) {
+  if (!build.bases.empty()) return std::nullopt;
+  Dockerfile file = ParseDockerfile(build.dockerfile);
+  for (const std::string& flag : build.flags) {
+    const auto [name, pair] = Cut(flag, "=");
+    const auto [key, value] = Cut(pair, "=");
+    if (name == "--build-arg" && file.arguments.contains(key))
+      file.arguments[key] = value;
+    if (name != "--build-context") continue;
+    file.images.erase(key);
+    if (value.starts_with("docker-image://"))
+      file.images.insert(Cut(value, "://").second);
+  }
+  std::set<std::string> images;
+  for (std::string image : file.images) {
+    image += ' ';  // It ends the name of a last variable.
+    for (const auto& [key, value] : file.arguments) {
+      absl::StrReplaceAll({{absl::StrCat("${", key, "}"), value},
+                           {absl::StrCat("$", key, "-"), value + "-"},
+                           {absl::StrCat("$", key, " "), value + " "}},
+                          &image);
+    }
+    image.pop_back();
+    std::erase(image, '"');
+    if (image.empty() || image.find_first_of("$'`\\ ") != image.npos)
+      return std::nullopt;
+    images.insert(image);
+  }
+  return images;
 }
 
 }  // namespace quorate::cli::compose

@@ -51,6 +51,10 @@ std::optional<std::string> FingerprintOf(const Build& build,
                                          const Files& files,
                                          BuildSources& sources);
 
+// The images that `pull: true` fetches, or nothing if only the builder can
+// tell.
+std::optional<std::set<std::string>> PulledImagesOf(const Build& build);
+
 }  // namespace quorate::cli::compose
 
 #endif  // QUORATE_CORE_CLI_COMPOSE_BUILD_SOURCES_H_

@@ -66,6 +66,9 @@ class DockerfileReader {
     if (stage != stages_.end() && stage->second != name)
       file_.features["a stage's name in two spellings"] =
           Dockerfile::kNoBuildah;
+    if (stage == stages_.end() && name != "scratch" &&
+        !std::ranges::all_of(name, absl::ascii_isdigit))
+      file_.images.insert(name);
     return !name.empty() && name.front() != '$';
   }
 
@@ -84,6 +87,13 @@ class DockerfileReader {
       if (verb == "RUN" && name == "--mount") ReadMount(value);
     }
     words.erase(words.begin(), rest);
+    has_stage_ |= verb == "FROM";
+    for (size_t i = 0; verb == "ARG" && !has_stage_ && i < words.size(); ++i) {
+      const auto [name, value] = Cut(words[i], "=");
+      file_.arguments[name] = value;
+    }
+    // Python's "from a import b" in a here-document names no image.
+    if (verb == "FROM" && words.size() > 1 && words[1] == "import") return;
     if (verb == "FROM" && !words.empty()) UseStage(words[0]);
     if (verb == "FROM" && words.size() == 3)
       stages_[absl::AsciiStrToLower(words[2])] = words[2];
@@ -130,6 +140,7 @@ class DockerfileReader {
   }
 
   Dockerfile file_;
+  bool has_stage_ = false;
   std::map<std::string, std::string> stages_;  // By their names in lower case.
 };
 

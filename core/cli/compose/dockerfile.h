@@ -23,6 +23,9 @@ struct Dockerfile {
   bool defeats_buildah_cache = false;
   // For each newer feature, the N of a buildah 1.N that has it.
   std::map<std::string, int> features;
+  // The images that it names, as written, and the ARGs before the first FROM.
+  std::set<std::string> images;
+  std::map<std::string, std::string> arguments;
 };
 
 Dockerfile ParseDockerfile(absl::string_view text);

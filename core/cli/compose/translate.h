@@ -4,6 +4,7 @@
 #ifndef QUORATE_CORE_CLI_COMPOSE_TRANSLATE_H_
 #define QUORATE_CORE_CLI_COMPOSE_TRANSLATE_H_
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -74,6 +75,8 @@ struct Build {
   std::string host_platform = {};  // Empty unless it is known.
   std::string logins = {};         // A Docker configuration.
   std::set<std::string> insecure_registries = {};
+  // If set, BuildAndPush calls it when HasHiddenSteps is true.
+  std::function<void()> on_hidden_steps = {};
 };
 
 struct Import {

@@ -93,6 +93,17 @@ TEST(BuildFingerprint, HasTheArgumentsButNotTheDirectory) {
             std::nullopt);
 }
 
+TEST(BuildFingerprint, KnowsTheImagesThatAPullFetches) {
+  Build build = BuildOfText(
+      "ARG A=1 B=2\nFROM go:${A} AS first\nARG A=9\nFROM os:$B\n"
+      "FROM scratch\nCOPY --from=first a a\nCOPY --from=1 b b\n"
+      "COPY --from=notes c c\nRUN --mount=from=tool,target=/t make");
+  build.flags = {"--build-arg=B=3", "--build-context=notes=/n"};
+  EXPECT_THAT(PulledImagesOf(build),
+              ::testing::Optional(ElementsAre("go:1", "os:3", "tool")));
+  EXPECT_EQ(PulledImagesOf(BuildOfText("ARG A=1\nFROM os:$AB")), std::nullopt);
+}
+
 TEST(BuildFingerprint, IsNotTrustedAfterAStepOfTheBaseImage) {
   const char* text = "FROM base\nCOPY [\"a b\", \"/\"]";
   EXPECT_FALSE(HasHiddenSteps(text, "#5 [2/2] COPY [a b, /]\n#6 [x] RUN ls"));

@@ -181,13 +181,12 @@ class ImageBuild {
     copy.push_back("dir:" + scratch_ + "/image");
     RETURN_IF_ERROR(Run(copy).status());
     ASSIGN_OR_RETURN(auto image, OpenImage(scratch_ + "/image"));
-    image.has_hidden_steps =
-        output_.size() >= kMaxBuildOutputBytes ||
-        compose::HasHiddenSteps(build_.dockerfile, output_);
+    image.has_hidden_steps = HasHiddenSteps();
     return image;
   }
 
   absl::StatusOr<std::string> Push() {
+    if (build_.on_hidden_steps && HasHiddenSteps()) build_.on_hidden_steps();
     BuilderWords push = With({"push"});
     if (is_buildah()) {
       push.insert(push.end(), {"--quiet", "--digestfile=/dev/stdout"});
@@ -213,6 +212,11 @@ class ImageBuild {
   bool is_follower() const { return !store_.empty(); }
   bool is_buildah() const { return IsLikeBuildah(tool_); }
   std::string archive() const { return scratch_ + "/image.tar"; }
+
+  bool HasHiddenSteps() const {
+    return output_.size() >= kMaxBuildOutputBytes ||
+           compose::HasHiddenSteps(build_.dockerfile, output_);
+  }
 
   static void Warn(const absl::Status& status) {
     if (!status.ok())
