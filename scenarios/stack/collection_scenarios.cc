@@ -82,6 +82,11 @@ SCENARIO(Collection, ALoginEndsTheOldestPlainOne) {
   const json::Value oldest = s.NewToken();
   const json::Value second = s.NewToken();
   for (int i = 5; i < 101 && !world.failure(); ++i) s.NewToken();
+  EXPECT_NOW(!s.stack.mesos
+                  .Master({.method = "POST",
+                           .target = "/tokens",
+                           .body = R"({"description": "for CI"})"})
+                  .ok());
   const BusyHost::Names ids = s.Tokens();
   EXPECT_NOW(ids.size() == 100);
   EXPECT_NOW(!ids.contains(std::string(oldest["id"].AsString())));
@@ -122,6 +127,11 @@ SCENARIO(Collection, ASingleHostDeletesOnAFullDisk) {
                   .ok());
   world.RunFor(2s);
   PutSecretAt(s, "kiosk/second");
+  const auto addition =
+      s.stack.mesos.Marathon({.method = "POST",
+                              .target = "/v2/groups",
+                              .body = R"({"id": "/second"})"});
+  EXPECT_NOW(absl::IsUnavailable(addition.status()));
   REQUIRE_NOW(
       s.stack.mesos.Marathon({.method = "DELETE", .target = "/v2/apps/hog"})
           .ok());
@@ -135,6 +145,31 @@ SCENARIO(Collection, ASingleHostDeletesOnAFullDisk) {
   EXPECT_NOW(s.Secrets().size() == 2);
   EXPECT_NOW(absl::IsNotFound(
       s.stack.mesos.Marathon({.target = "/v2/apps/hog"}).status()));
+}
+
+SCENARIO(Requests, ARepeatedRestartGetsItsFirstDeployment) {
+  BusyHost s(world);
+  DeploySleeper(s, "/web", R"("instances": 1)");
+  world.RunFor(20s);
+  const auto restart = [&](const char* id, const std::string& query) {
+    http::Request request{.method = "POST",
+                          .target = "/v2/apps/web/restart" + query};
+    request.headers.Set("Quorate-Request-Id", id);
+    const json::Value answer =
+        s.stack.mesos.Marathon(request).value_or(json::Value());
+    return std::string(answer["deploymentId"].AsString());
+  };
+  const std::string first = restart("a", "");
+  REQUIRE_NOW(!first.empty());
+  EXPECT_NOW(restart("a", "") == first);
+  sim::stack::Product& product = s.stack.product;
+  product.hosts.PowerOff(*product.nodes.front());
+  product.hosts.Boot(*product.nodes.front());
+  world.RunFor(2min);
+  EXPECT_NOW(restart("a", "?dryRun=true") == first);
+  const std::string second = restart("b", "?force=true");
+  EXPECT_NOW(!second.empty());
+  EXPECT_NOW(second != first);
 }
 
 SCENARIO(Collection, ALargeManifestIsRefusedAsSuch) {
