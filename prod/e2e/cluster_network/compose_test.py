@@ -271,6 +271,30 @@ secrets: {key: {file: notes/a}}
         self.assertIn("noted", self.mesos("exec app /cat /a"))
         self.mesos("delete --group parts")
 
+    def test_only_changed_sources_or_a_pulled_base_give_a_new_image(self):
+        self.enter("kept", "  app: {<<: *common, build: {pull: true}}\n")
+        base = self.registry.push("moving", [busybox_layer()])
+        self.write("registries.conf", "[[registry]]\ninsecure = true\n"
+                   f'location = "{self.registry.address}"\n')
+        mesos = self.mesos.but(
+            BUILDAH_ISOLATION="chroot",
+            CONTAINERS_REGISTRIES_CONF=self.folder / "registries.conf")
+        self.write("Dockerfile", f'FROM {base}\nCMD ["sleep", "600"]\n'
+                   "RUN --mount=type=bind,source=in,target=/in cat /in/a >/a\n")
+        deploy = f"deploy . --registry={self.registry.address}"
+        for text in "first", "second":
+            self.write("in/a", text)
+            mesos(deploy)
+            self.assertIn(text, mesos("exec app cat /a"))
+            again = mesos(deploy)
+            self.assertIn("nothing to change", again)
+            self.assertNotIn("build and push", again)
+        self.registry.push("moving", [busybox_layer()],
+                           Env=["PATH=/bin", "BASE=moved"])
+        mesos(deploy)
+        self.assertIn("BASE=moved", mesos("exec app env"))
+        mesos("delete --group kept")
+
     def test_an_image_is_built_pushed_and_deployed_by_its_digest(self):
         self.enter("made", "  app: {<<: *common, build: {args: [WORD]}}\n")
         shutil.copy("/bin/busybox", self.folder)
@@ -282,6 +306,7 @@ secrets: {key: {file: notes/a}}
         app = self.net.call("GET", "/v2/apps/made/app")["app"]
         digest = app["container"]["docker"]["image"].split("@")[1]
         self.assertIn("nothing to change", self.mesos(deploy + "buildah"))
+        self.write("Dockerfile", "FROM scratch\n")
         # A stand-in that prints the last line of `docker push`.
         self.write("docker", f"#!/bin/sh\necho v: digest: {digest} size: 1")
         (self.folder / "docker").chmod(0o755)
