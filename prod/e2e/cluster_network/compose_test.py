@@ -273,7 +273,7 @@ secrets: {key: {file: notes/a}}
 
     def test_only_changed_sources_or_a_pulled_base_give_a_new_image(self):
         self.enter("kept", "  app: {<<: *common, build: {pull: true}}\n")
-        base = self.registry.push("moving", [busybox_layer()])
+        base = self.push("moving")
         self.write("registries.conf", "[[registry]]\ninsecure = true\n"
                    f'location = "{self.registry.address}"\n')
         mesos = self.mesos.but(
@@ -289,8 +289,7 @@ secrets: {key: {file: notes/a}}
             again = mesos(deploy)
             self.assertIn("nothing to change", again)
             self.assertNotIn("build and push", again)
-        self.registry.push("moving", [busybox_layer()],
-                           Env=["PATH=/bin", "BASE=moved"])
+        self.push("moving", Env=["PATH=/bin", "BASE=moved"])
         mesos(deploy)
         self.assertIn("BASE=moved", mesos("exec app env"))
         mesos("delete --group kept")
