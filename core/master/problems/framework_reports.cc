@@ -158,10 +158,11 @@ problems::SecretSearch FrameworkReports::UsersOf(
         search.users.insert(text::Escaped(user));
     }
   }
-  // A spare may be the real framework, whose store is yet to be put back.
+  // A spare may be the real framework, whose store is yet to be put back, so
+  // values then go only when room is short.
   for (const auto& [id, framework] : context_.cluster.frameworks()) {
     if (Reports(*framework) && IsSpare(context_.cluster, *framework))
-      search.need = problems::SecretNeed::kNeeded;
+      search.need = std::max(search.need, problems::SecretNeed::kOldVersion);
   }
   // Joined hosts have a Marathon, also before it has found a new leader.
   if (search.silent.empty() && !context_.registry->state().hosts().empty() &&
