@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/replacement.h"
 #include "core/marathon/spec/service_policies.h"
 
 namespace quorate::marathon {
@@ -45,7 +46,11 @@ int ChooseSlot(const Workload& workload, const Instance& instance) {
                                               unused};
   if (std::ssize(held) <= workload.Wanted()) return unused;
   for (const auto& [id, other] : workload.instances.all()) {
-    if (!staying.contains(other.slot))
+    // A restart would renumber a surplus slot, and so drop its files. Only an
+    // instance that inherits files takes one.
+    if (!staying.contains(other.slot) &&
+        (other.slot <= workload.Wanted() ||
+         !NeedsNewInstances(*other.spec, *instance.spec)))
       best = std::max(best, {is_beside(other), other.staged_at, other.slot});
   }
   return std::get<int>(best);
