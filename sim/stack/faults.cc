@@ -88,7 +88,9 @@ FaultInjector::Victim Faults::VictimOf(Node& node) {
 // The injector draws a downtime for each program. That of the first one counts
 // for a machine without power.
 void Faults::Start(Node& node) {
-  if (powered_off_.contains(node.ip()) || node.asleep()) return;
+  if (powered_off_.contains(node.ip()) || node.asleep() ||
+      killed_until_end_.contains(node.name()))
+    return;
   if (IsLost(node) && ((lasting_->way == Lasting::kDead && node.has_power()) ||
                        lasting_->way == Lasting::kPowerOff))
     return;
@@ -112,6 +114,7 @@ void Faults::Begin() {
 }
 
 void Faults::End() {
+  killed_until_end_.clear();
   if (is_phase_ && phases_ == 1) {
     injector_.BeginAbsence(std::chrono::seconds(plan_.at("absence-s")));
     injector_.AwaitAbsence();
@@ -208,6 +211,11 @@ void Faults::Stall(Node& node, io::Duration time) {
   node.Pause();
   injector_.For(time, {}, [&node] { node.Resume(); });
   OnFault({Outages::Effect::kStopped, &node, time});
+}
+
+void Faults::KillUntilEnd(Node& node) {
+  killed_until_end_.insert(node.name());
+  node.Kill();
 }
 
 void Faults::ShiftClock(const Host& node, io::Duration by, io::Duration time) {

@@ -62,6 +62,7 @@ class Faults {
   void Isolate(Host& node, io::Duration time);
   // Pauses its program.
   void Stall(Node& node, io::Duration time);
+  void KillUntilEnd(Node& node);
   // Makes its machine's wall clock jump, and return after `time`.
   void ShiftClock(const Host& node, io::Duration by, io::Duration time);
   // Requests for the images that exist now get no answer before `time` is over.
@@ -115,6 +116,7 @@ class Faults {
   bool is_phase_ = false;
   int phases_ = 0;
   std::optional<Lasting> lasting_;
+  std::set<std::string> killed_until_end_;  // The names of programs.
   io::Instant quiet_at_;
   io::Instant silent_since_;
   io::Instant began_;

@@ -43,7 +43,7 @@ TREES = {
     "without transfers": (DEBIAN_12, f"{_BASE}, {_IMAGES_AND_HTTPS}"),
     "docker": (DEBIAN_13, _DOCKER),
     "builders": (DEBIAN_13, _DOCKER,
-                 "buildah, docker-buildx, docker-registry, git"),
+                 "buildah, docker-buildx, docker-registry, git, netavark"),
     "ufw": (DEBIAN_13, _DOCKER, "ufw"),
     "kernel": (DEBIAN_13, f"{_HOST}, apparmor, docker-registry, kmod, "
                "linux-image-cloud-amd64, udev"),

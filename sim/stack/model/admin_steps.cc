@@ -40,7 +40,7 @@ const Entry kEntries[] = {
      "volume delete /chores/data --purge",
      "/v2/quorate/volumes",
      "/chores/data"},
-    {{"maintain $HOST --in=100days"},
+    {{"maintain $HOST --in=364days"},
      "maintain $HOST --cancel",
      "/maintenance/schedule",
      "$HOST"},

@@ -28,7 +28,7 @@ void SendAway(Model& m, Absentee who) {
     for (Node* each :
          (who == kMarathon ? product.marathon : product.chronos).instances()) {
       m.Note(each->name() + " stays down");
-      each->Kill();
+      m.stack.faults.KillUntilEnd(*each);
     }
     return m.stack.world.RunFor(5s);
   }
