@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/mount.h>
+#include <sys/resource.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -65,6 +66,18 @@ std::string HostRegistriesFile() {
                                      access(own.c_str(), F_OK) == 0
                                          ? own
                                          : "/etc/containers/registries.conf"));
+}
+
+// Newer buildahs raise these limits, which fails on a host that is a container.
+void KeepHardLimits(BuilderWords& words) {
+  constexpr rlim_t kDefaultOfBuildah = 1 << 20;
+  for (const auto& [name, resource] :
+       {std::pair("nofile", RLIMIT_NOFILE), std::pair("nproc", RLIMIT_NPROC)}) {
+    rlimit limit = {};
+    if (getrlimit(resource, &limit) == 0 && limit.rlim_max < kDefaultOfBuildah)
+      words.push_back(absl::StrCat("--ulimit=", name, "=", limit.rlim_max, ":",
+                                   limit.rlim_max));
+  }
 }
 
 bool IsLikeBuildah(const std::string& tool) {
@@ -319,8 +332,10 @@ class ImageBuild {
     utsname host = {};
     if (uname(&host) != 0) return ErrnoStatus(errno, "uname");
     BuilderWords words = With({"build", "--tag=" + repository_});
-    if (is_follower() && is_buildah())
+    if (is_follower() && is_buildah()) {
       words.push_back("--runtime-flag=root=" + store_ + "/runc");
+      KeepHardLimits(words);
+    }
     const std::string limits = BuildVariable("QUORATE_BUILD_FLAGS");
     for (const absl::string_view flag :
          absl::StrSplit(limits, ' ', absl::SkipEmpty())) {
