@@ -29,8 +29,9 @@ def _sizes(host: machine.Machine) -> dict[str, float]:
 
 def measure(counts: list[int]) -> None:
     """Prints a column for each of the ascending `counts`."""
-    service = {"image": founded.BUSYBOX, "init": True, "secrets": ["key"]}
-    project = {
+    service: dict[str, object] = {
+        "image": founded.BUSYBOX, "init": True, "secrets": ["key"]}
+    project: dict[str, dict[str, dict[str, object]]] = {
         "services": {
             "web": {**service, "command": "sleep 1000000"},
             "report": {**service, "command": "true",

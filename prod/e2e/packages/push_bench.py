@@ -13,6 +13,7 @@ import statistics
 import time
 import unittest
 import urllib.request
+from typing import Any
 
 from prod.e2e.packages import founded, git_server
 from prod.e2e.packages.support import eventually
@@ -41,7 +42,7 @@ TIMEFORMAT='the build took %R s'
 
 
 class PushBench(unittest.TestCase):
-    def test_pushes(self):
+    def test_pushes(self) -> None:
         site = self.enterContext(founded.Site(founded.layers("builds")))
         hosts = site.found(masters=3)
         for host in hosts:
@@ -64,10 +65,10 @@ class PushBench(unittest.TestCase):
                 self.push(f"{name}-{n}") for n in range(PUSHES))
             print(f"median {name} a migration: {median:.2f} s", flush=True)
 
-    def source(self):
+    def source(self) -> Any:
         return json.loads(self.host.mesos("follow blog --json"))
 
-    def push(self, release):
+    def push(self, release: str) -> float:
         hook = f"https://{self.ip}:5050{self.source()['hook']}"
         commit = self.git.commit({"release": release})
         opener = urllib.request.build_opener(
@@ -84,11 +85,11 @@ class PushBench(unittest.TestCase):
             time.sleep(0.03)
         total = time.monotonic() - began
 
-        def finished_log():
+        def finished_log() -> str:
             source = self.source()
             self.assertEqual((source["state"], source["commit"]),
                              ("deployed", commit), source)
-            return source["log"]
+            return str(source["log"])
 
         log = eventually(finished_log, 60)
         builds = re.findall(r"the build took ([\d.]+) s", log)
