@@ -237,8 +237,8 @@ void ConfigureFounder(Product& product) {
 // Runs until Marathon and Chronos have each lost the event with their first id,
 // and have had the time to subscribe again.
 void LoseFirstSubscriptions(World& world, Product& product) {
-  std::set<const FrameworkHostGroup*> left = {&product.marathon,
-                                              &product.chronos};
+  std::vector<const FrameworkHostGroup*> left = {&product.marathon,
+                                                 &product.chronos};
   Network& network = product.cluster.network();
   network.loses_segment = [&](Process& from, Process& to,
                               absl::string_view bytes) {

@@ -113,6 +113,19 @@ bool ChangesDefinition(const client::Change& change) {
              : change.kind != "delete";
 }
 
+std::vector<std::string> ShownChanges(const client::DryRun& dry_run,
+                                      const DeployOptions& options) {
+  std::vector<std::string> lines = ChangeLines(dry_run);
+  for (const client::Change& change : dry_run.changes) {
+    for (const client::FieldChange& field : change.fields) {
+      if (options.hides_image_label &&
+          field.path.ends_with(absl::StrCat("/", marathon::kImageLabel)))
+        std::erase(lines, FieldChangeLine(field));
+    }
+  }
+  return lines;
+}
+
 struct FileRoom {
   struct Item {
     client::MissingFiles files;
@@ -254,14 +267,7 @@ void Deployer::Preview() {
 void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
   if (dry_run.source["repeated"].AsBool())
     return Follow(dry_run.source["deploymentId"].AsString());
-  std::vector<std::string> changes = ChangeLines(dry_run);
-  for (const client::Change& change : dry_run.changes) {
-    for (const client::FieldChange& field : change.fields) {
-      if (options_.hides_image_label &&
-          field.path.ends_with(absl::StrCat("/", marathon::kImageLabel)))
-        std::erase(changes, FieldChangeLine(field));
-    }
-  }
+  const std::vector<std::string> changes = ShownChanges(dry_run, options_);
   if (!submitted_) {
     result_.dry_run = dry_run.source;
     preview_ = dry_run;

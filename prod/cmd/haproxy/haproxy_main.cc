@@ -308,7 +308,6 @@ std::string FindHaproxy(const HaproxyFlags& values) {
   flags.AddConfigFlags();
   invocation.Load(Describe(), &flags);
   const std::string program = FindHaproxy(values);
-
   EventLoop loop;
   Lifecycle parts;
   loop.HandleSignals({SIGTERM, SIGINT, SIGHUP, SIGUSR2}, [&](int signal) {

@@ -19,7 +19,7 @@ namespace {
 constexpr size_t kFiberStackBytes = 2 << 20;
 
 // makecontext cannot pass a pointer.
-thread_local Fiber* resumed_fiber = nullptr;
+Fiber* resumed_fiber = nullptr;
 
 }  // namespace
 
