@@ -65,7 +65,8 @@ export function useProjects(
   };
 }
 
-export const baseName = (id: string) => id.slice(id.lastIndexOf("/") + 1);
+/** The last part of an ID or of an image's name, without a digest. */
+export const baseName = (id: string) => id.slice(id.lastIndexOf("/") + 1).replace(/@sha256:.*/, "");
 
 export function stateOf({ status, available, instances, deploymentId, verdict }: Service): {
   state: string;
