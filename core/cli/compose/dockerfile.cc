@@ -172,7 +172,9 @@ bool HasHiddenSteps(absl::string_view text, absl::string_view output) {
                                  ? Cut(line, "] ").second
                                  : Cut(Cut(line, "STEP ").second, ": ").second;
     if (step.empty() || steps.contains(BareStep(step))) continue;
-    const Dockerfile run = ParseDockerfile(step);
+    // buildah appends the start of a here-document in parentheses.
+    const Dockerfile run =
+        ParseDockerfile(step.substr(0, step.find(" (", step.find(" <<"))));
     if (!covers(own.copied, run.copied) || !covers(own.mounted, run.mounted))
       return true;
   }
