@@ -107,6 +107,8 @@ TEST(BuildFingerprint, KnowsTheImagesThatAPullFetches) {
 TEST(BuildFingerprint, IsNotTrustedAfterAStepOfTheBaseImage) {
   const char* text = "FROM base\nCOPY [\"a b\", \"/\"]";
   EXPECT_FALSE(HasHiddenSteps(text, "#5 [2/2] COPY [a b, /]\n#6 [x] RUN ls"));
+  EXPECT_FALSE(
+      HasHiddenSteps("COPY <<E /a\nb\nE", "STEP 2/2: COPY <<E /a (b)"));
   EXPECT_TRUE(HasHiddenSteps(text, "#5 [2/1] COPY . /app"));
   EXPECT_TRUE(HasHiddenSteps(text, "[1/2] STEP 2/3: COPY src /app"));
 }
