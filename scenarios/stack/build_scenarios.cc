@@ -89,6 +89,11 @@ SCENARIO(BuiltImages, BelongToTheTeamOfTheirProject) {
     EXPECT_NOW(
         s.stack.mesos.Master({.target = "/images/blog"}, user).value_or("") ==
         "{}");
+  // Only the project's follower gets the logins for its base images.
+  for (const char* user : {"bea", "bob", "admin"})
+    EXPECT_NOW(
+        s.stack.mesos.Master({.target = "/images/blog"}, user).value_or("") ==
+        "{}");
   s.Run("team add cafe", true, "admin");
   s.stack.mesos.files["/cafe/compose.yaml"] =
       "services: {web: {image: 'built.internal/blog/web@" + digest + "'}}";

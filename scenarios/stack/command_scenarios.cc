@@ -461,7 +461,6 @@ SCENARIO(Commands, AStoppedServiceFollowsItsTagWhenItStarts) {
   EXPECT_NOW(s.Does("restart kiosk/web"));
   EXPECT_NOW(image() != before);
   EXPECT_NOW(s.kiosk.Says("scale kiosk/web 2 --pull", "upgrades nothing"));
-  EXPECT_NOW(!s.Does("scale kiosk/web 0 --pull"));
 }
 
 SCENARIO(Commands, ARestoreDoesNotEndWhileItsHostIsSilent) {

@@ -19,7 +19,7 @@ FILTERED_ROUTES = {
     "/tasks", "/tasks.json", "/roles", "/quorum", "/why", "/maintenance/drains",
     "GET /weights", "GET /quota", "/tokens", "/tokens/*", "/token-hashes",
     "/tickets/logs", "/tickets/exec",
-    "/hosts", "GET /secrets", "/v2"}
+    "/hosts", "GET /secrets", "GET /images/*", "/v2"}
 FILTERED_CALLS = {
     "GET_HEALTH", "GET_VERSION", "GET_MASTER", "GET_AGENT", "GET_LOGGING_LEVEL",
     "GET_STATE", "GET_AGENTS", "GET_FRAMEWORKS", "GET_EXECUTORS", "GET_TASKS",
