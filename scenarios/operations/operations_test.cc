@@ -47,6 +47,7 @@ struct SwarmRun {
   const char* settings;
 };
 constexpr SwarmRun kRuns[] = {
+    {kStack, "steps=16383,step-push=4,step-change-following=12"},
     {kStack, "fault-phase-ms=200000,pod=1,canaries=1,long-uptime=1,https=1"},
     {kStack,
      "steps=65535,canaries=1,steps-group=0,step-deploy=4,step-promote=20,step-"
