@@ -54,8 +54,12 @@ _OF_BOTH = {
     "test_deploy_waits_and_is_idempotent":
         "A deployment printed the values of variables, such as passwords.",
 }
+_OF_3_3 = {
+    "prod.e2e.packages.builds_test.BuildsTest.test_builds":
+        "A team could build only with a privilege that equals root.",
+}
 WRONG_RESULTS = {"3.1": _OF_3_1 | _OF_BOTH, "3.2": _OF_3_2 | _OF_BOTH,
-                 "3.3": {}}
+                 "3.3": _OF_3_3}
 
 # These compare the programs with the release's own reference pages, so every
 # new flag, metric or route fails them. //third_party:released_sources_test

@@ -71,7 +71,7 @@ class UpgradeTest(unittest.TestCase):
     def use_the_blog(self):
         """Deploys the unchanged commit, and then rolls back to a version that
         the earlier release has stored. The follower is replaced on the way.
-        Its successor has no build cache, so the image gets a new digest."""
+        That release recorded no sources, so the image is built again."""
         before = self.tasks("/blog/source.follower")
         founded.run(self.first, "mesos follow blog --now")
         self.assertNotEqual(self.tasks("/blog/source.follower"), before)
