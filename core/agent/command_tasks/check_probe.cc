@@ -16,7 +16,7 @@ using executor::ProbeResult;
 constexpr size_t kMaxProbeOutputBytes = 1024;
 // A command's exit can be reported before its last output. The wait is bounded,
 // because a process that the command has left behind may keep the pipe open.
-constexpr io::Duration kWaitForOutputOfFailure = std::chrono::seconds(1);
+constexpr io::Duration kWaitForOutput = std::chrono::seconds(1);
 
 class CheckProbe final : public executor::Probe {
  public:
@@ -30,9 +30,11 @@ class CheckProbe final : public executor::Probe {
 
   bool reached_task() const override { return console_ != nullptr; }
 
-  void Launch(ContainerConfig config, Consoles& consoles) {
+  void Launch(ContainerConfig config, Consoles& consoles,
+              bool always_report_output) {
     id_ = config.id;
     needs_output_ = config.network_only;
+    reports_output_of_success_ = needs_output_ || always_report_output;
     containerizer_.Launch(
         std::move(config),
         [this, alive = std::weak_ptr<bool>(alive_), id = id_, &consoles,
@@ -89,10 +91,10 @@ class CheckProbe final : public executor::Probe {
 
   void OnExited(const Termination& end) {
     result_ = executor::CommandResult(end.wait_status);
-    if (output_ended_ || (!needs_output_ && result_->code == 0)) {
+    if (output_ended_ || (!reports_output_of_success_ && result_->code == 0)) {
       FinishWithOutput();
     } else if (!needs_output_) {
-      output_deadline_ = clock_.RunAfter(kWaitForOutputOfFailure, [this] {
+      output_deadline_ = clock_.RunAfter(kWaitForOutput, [this] {
         if (result_.has_value()) FinishWithOutput();
       });
     }
@@ -109,6 +111,7 @@ class CheckProbe final : public executor::Probe {
   std::string id_;
   std::shared_ptr<Console> console_;  // Null until the command has started.
   bool needs_output_ = false;
+  bool reports_output_of_success_ = false;
   bool output_ended_ = false;
   std::string output_;
   std::optional<ProbeResult> result_;
@@ -122,7 +125,7 @@ class CheckProbe final : public executor::Probe {
 std::unique_ptr<executor::Probe> NewCheckProbe(
     io::Environment& environment, Containerizer& containerizer,
     Consoles& consoles, absl::StatusOr<ContainerConfig> config,
-    executor::Probe::Done done) {
+    executor::Probe::Done done, bool always_report_output) {
   auto probe = std::make_unique<CheckProbe>(environment.clock(), containerizer,
                                             std::move(done));
   if (!config.ok()) {
@@ -136,7 +139,7 @@ std::unique_ptr<executor::Probe> NewCheckProbe(
     return probe;
   }
   consoles[config->id] = *std::move(console);
-  probe->Launch(*std::move(config), consoles);
+  probe->Launch(*std::move(config), consoles, always_report_output);
   return probe;
 }
 

@@ -14,12 +14,12 @@
 namespace quorate::agent {
 
 // All references outlive the probe's container. An error in `config` fails the
-// probe. The result has the command's output if it failed, or if `config` is
-// `network_only`.
+// probe. The result has the command's output if it failed, if `config` is
+// `network_only`, or with `always_report_output`.
 std::unique_ptr<executor::Probe> NewCheckProbe(
     io::Environment& environment, Containerizer& containerizer,
     Consoles& consoles, absl::StatusOr<ContainerConfig> config,
-    executor::Probe::Done done);
+    executor::Probe::Done done, bool always_report_output = false);
 
 }  // namespace quorate::agent
 

@@ -216,7 +216,8 @@ Answer Inquiries::Run(const std::string& framework_id,
           added.answer.set_exit_code(result.code.value_or(-1));
           added.answer.set_output(result.output + result.error);
           added.probe.reset();
-        });
+        },
+        /*always_report_output=*/true);
   }
   Command& command = commands_.at(key);
   command.abandoned = context_.environment.clock().RunAfter(
