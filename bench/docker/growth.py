@@ -4,6 +4,7 @@ Each deployment changes a secret. Ended containers' files are kept for a minute
 instead of a week, because the run stands for years.
 """
 
+import concurrent.futures
 import json
 import sys
 import time
@@ -13,6 +14,8 @@ from prod.e2e.packages import founded, machine
 DAEMONS = ("mesos-master", "mesos-agent", "marathon", "chronos",
            "marathon-haproxy")
 SETTLING_SECONDS = 150
+# A deployment mostly waits for its verification, so several run at once.
+PROJECTS = 20
 
 
 def _sizes(host: machine.Machine) -> dict[str, float]:
@@ -25,6 +28,16 @@ def _sizes(host: machine.Machine) -> dict[str, float]:
         sizes[f"{daemon}, anonymous memory"] = int(memory) / 1024
         sizes[f"{daemon}, disk"] = int(disk) / 1024
     return sizes
+
+
+def _use(host: machine.Machine, numbers: range) -> None:
+    def use(project: int) -> None:
+        for number in numbers[project::PROJECTS]:
+            host.run(f"""cd shop{project} && KEY={number} mesos deploy . &&
+                         mesos run report@shop{project}""")
+
+    with concurrent.futures.ThreadPoolExecutor(PROJECTS) as pool:
+        list(pool.map(use, range(PROJECTS)))
 
 
 def measure(counts: list[int]) -> None:
@@ -42,11 +55,10 @@ def measure(counts: list[int]) -> None:
         (host,) = site.found()
         host.run("""echo 1mins >/etc/mesos-agent/gc_delay
                     systemctl restart mesos-agent""")
-        founded.write(host, {"shop/compose.yaml": json.dumps(project)})
+        founded.write(host, {f"shop{each}/compose.yaml": json.dumps(project)
+                             for each in range(PROJECTS)})
         for done, count in zip([0, *counts], counts):
-            for number in range(done, count):
-                host.run(f"""cd shop && KEY={number} mesos deploy . &&
-                             mesos run report@shop""")
+            _use(host, range(done, count))
             time.sleep(SETTLING_SECONDS)
             columns.append(_sizes(host))
             print(f"after {count}: {columns[-1]}", file=sys.stderr)
