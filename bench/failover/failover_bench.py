@@ -18,6 +18,7 @@ import sys
 import tempfile
 import time
 
+from bench import figures
 from bench.failover import masters
 from bench.log import peer_systems
 from bench.log import results
@@ -183,13 +184,7 @@ def table(kept):
     """The rows of what was measured."""
     lines = []
     for name, by_system in kept.events.items():
-        rows = [("", "median", "lowest", "highest", "rounds")]
-        for system, values in by_system.items():
-            s = results.spread(values)
-            rows.append((system, results.number_text(s.median),
-                         results.number_text(s.low),
-                         results.number_text(s.high), str(s.rounds)))
-        lines += [name, *results.layout(rows), ""]
+        lines += figures.spread_lines(name, by_system)
     lines += ["failed: " + failure for failure in kept.failures]
     return "\n".join(lines) + "\n"
 

@@ -2,7 +2,9 @@
 
 import dataclasses
 import json
-import statistics
+
+from bench.figures import Spread  # noqa: F401
+from bench.figures import layout, number_text, spread, spread_lines
 
 FIELDS = ("appends_per_s", "p50_us", "p99_us", "p999_us", "count")
 OURS = "quorate"
@@ -37,23 +39,6 @@ class Cell:
             size_text(self.size),
             self.outstanding,
         )
-
-
-@dataclasses.dataclass(frozen=True)
-class Spread:
-    """The median of some rounds, the lowest and the highest."""
-
-    median: float
-    low: float
-    high: float
-    rounds: int
-
-
-def spread(values):
-    values = list(values)
-    return Spread(
-        statistics.median(values), min(values), max(values), len(values)
-    )
 
 
 def parse_result(text):
@@ -97,24 +82,6 @@ def outage(acks, killed):
 
 def size_text(size):
     return "%d KiB" % (size // 1024) if size % 1024 == 0 else "%d B" % size
-
-
-def number_text(value):
-    """Three digits that count, and no more than are there."""
-    if value < 10:
-        return "%.2f" % value
-    if value < 100:
-        return "%.1f" % value
-    return "{:,.0f}".format(value)
-
-
-def layout(rows, indent="  "):
-    """Lines of a table: the first column to the left, the others to the right."""
-    widths = [max(map(len, column)) for column in zip(*rows)]
-    for row in rows:
-        cells = [row[0].ljust(widths[0])]
-        cells += [text.rjust(width) for text, width in zip(row[1:], widths[1:])]
-        yield (indent + "  ".join(cells)).rstrip()
 
 
 class Results:
@@ -238,16 +205,8 @@ class Results:
 
     def _event_lines(self):
         for name, systems in self.events.items():
-            yield name
-            rows = [("", "median", "lowest", "highest", "rounds")]
-            for system in SYSTEMS:
-                if system in systems:
-                    s = spread(systems[system])
-                    rows.append((TITLES[system], number_text(s.median),
-                                 number_text(s.low), number_text(s.high),
-                                 str(s.rounds)))
-            yield from layout(rows)
-            yield ""
+            yield from spread_lines(name, {
+                TITLES[s]: systems[s] for s in SYSTEMS if s in systems})
 
 
 def ratio_text(ratios):

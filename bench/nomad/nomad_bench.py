@@ -8,6 +8,7 @@ must be on a disk for syncs to count.
 
 import argparse
 import contextlib
+import json
 import os
 import pathlib
 import select
@@ -21,6 +22,7 @@ import tempfile
 import time
 from collections.abc import Callable, Collection
 
+from bench.figures import markdown, number_text
 from bench.launch import rate_bench
 from bench.nomad import sandbox
 from bench.nomad.systems import Nomad, Quorate, System
@@ -177,14 +179,10 @@ def measure(kind: type[System], programs: pathlib.Path, rows: Collection[str],
     return figures
 
 
-def three_digits(value: float) -> str:
-    return f"{value:.0f}" if value >= 99.95 else f"{value:#.3g}"
-
-
 def table(rounds: dict[str, list[Figures]], rows: Collection[str],
           instances: int) -> str:
     """Formats the rounds of each system, by its name, as Markdown."""
-    lines = ["| work | Nomad | Quorate | ratio |", "|---|---|---|---|"]
+    lines = []
     for row, (label, unit, factor) in ROWS.items():
         if row not in rows:
             continue
@@ -192,12 +190,11 @@ def table(rounds: dict[str, list[Figures]], rows: Collection[str],
             statistics.median([each[row] for each in rounds.get(name, [])
                                if row in each] or [0])
             for name in (Nomad.name, Quorate.name))
-        cells = [f"{three_digits(value * factor)} {unit}" if value else ""
+        cells = [f"{number_text(value * factor)} {unit}" if value else ""
                  for value in (nomad, quorate)]
-        ratio = three_digits(nomad / quorate) if nomad and quorate else ""
-        lines.append("| %s | %s | %s | %s |"
-                     % (label.format(instances=instances), *cells, ratio))
-    return "\n".join(lines)
+        ratio = number_text(nomad / quorate) if nomad and quorate else ""
+        lines.append([label.format(instances=instances), *cells, ratio])
+    return markdown(["work", "Nomad", "Quorate", "ratio"], lines)
 
 
 def parse_flags() -> argparse.Namespace:
@@ -210,6 +207,7 @@ def parse_flags() -> argparse.Namespace:
     parser.add_argument("--row", choices=ROWS, action="append",
                         help="measure only this row; may be repeated")
     parser.add_argument("--only-quorate", action="store_true")
+    parser.add_argument("--json", action="store_true", help="print all samples")
     parser.add_argument("--cgroups", action="store_true",
                         help="run both systems as root, with cgroups")
     flags = parser.parse_args()
@@ -242,6 +240,13 @@ def main() -> None:
                   file=sys.stderr)
             rounds[kind.name].append(
                 measure(kind, programs, rows, flags.instances))
+    if flags.json:
+        print(json.dumps({
+            f"{label.format(instances=flags.instances)}, {unit}": {
+                name: [each[row] * factor for each in own]
+                for name, own in rounds.items() if row in own[0]}
+            for row, (label, unit, factor) in ROWS.items() if row in rows}))
+        return
     print(table(rounds, rows, flags.instances), end="\n\n", flush=True)
     if Nomad in systems:
         version = subprocess.check_output([systems[Nomad] / "nomad", "version"],

@@ -52,7 +52,7 @@ class NomadBenchTest(unittest.TestCase):
                      "--row=post", "--row=replace", "--row=replace-again")
         self.assertEqual(result.returncode, 0, result.stderr)
         for row in "process runs", "killed task", "first task runs", "each":
-            self.assertRegex(result.stdout, row + r" \|  \| [\d.]+ m?s \|")
+            self.assertRegex(result.stdout, row + r" \|  \| [\d.,]+ m?s \|")
 
 
 if __name__ == "__main__":
