@@ -16,6 +16,7 @@
 #include "core/master/state/limits.h"
 #include "core/master/testing/harness.h"
 #include "core/problems/report.h"
+#include "core/registry/records.h"
 
 namespace quorate::master {
 namespace {
@@ -713,6 +714,33 @@ TEST_F(NextLeaderTest, IsTornDownWhenOnlyItsAgentIsBack) {
   EXPECT_EQ(next_->Ask(TearDownById(framework_.id()))->response->status, 200);
   EXPECT_TRUE(agent_again_->Next(AgentMessage::kShutdownFramework));
   EXPECT_TRUE(Ended());
+}
+
+TEST_F(RegistryFirstTest, TheNextLeaderRecognizesAFirstSubscription) {
+  const auto subscribe = [](Harness& leader, const std::string& attempt) {
+    http::Headers headers = {{"Content-Type", "application/json"},
+                             {"Quorate-Attempt", attempt}};
+    if (attempt != "7/1") headers.Set("Quorate-First-Attempt", "7/1");
+    return leader
+        .Post("/api/v1/scheduler",
+              R"({"type":"SUBSCRIBE","subscribe":{"framework_info":)"
+              R"({"user":"u","name":"n","failover_timeout":1000}}})",
+              headers)
+        .status;
+  };
+  mesos::v1::FrameworkID gone;
+  gone.set_value("gone");
+  registry::Operation write;
+  registry::PutRecord("first-attempt/old", gone, write);
+  registry::RegistryState state;
+  ASSERT_TRUE(state.Apply(write).ok());
+  Harness first({}, state);
+  EXPECT_EQ(subscribe(first, "7/1"), 200);
+  ASSERT_EQ(first.registry().state().frameworks().size(), 1);
+  Harness next({}, first.registry().state());
+  EXPECT_EQ(subscribe(next, "7/2"), 200);
+  EXPECT_EQ(next.registry().state().frameworks().size(), 1);
+  EXPECT_FALSE(next.registry().state().network().contains("first-attempt/old"));
 }
 
 TEST_F(RegistryFirstTest, ASpareRegistrationIsNoProblem) {

@@ -17,6 +17,7 @@
 #include "core/master/state/limits.h"
 #include "core/master/state/subscriber.h"
 #include "core/master/tasks/validation.h"
+#include "core/registry/records.h"
 #include "core/resources/roles.h"
 #include "io/status_macros.h"
 
@@ -27,6 +28,7 @@ using mesos::v1::FrameworkInfo;
 using mesos::v1::scheduler::Call;
 
 constexpr int kMaxMinimumsPerRole = 100;
+constexpr char kFirstAttemptPrefix[] = "first-attempt/";
 constexpr char kRemoved[] = "Framework has been removed";
 
 std::vector<std::string> ToVector(
@@ -137,12 +139,13 @@ void Frameworks::Refuse(Subscription subscription, const std::string& reason) {
 
 void Frameworks::Subscribe(const Call::Subscribe& call,
                            Subscription subscription) {
-  SubscribeAgain(call, std::move(subscription), "");
+  SubscribeAgain(call, std::move(subscription), "", "");
 }
 
 std::string Frameworks::SubscribeAgain(const Call::Subscribe& call,
                                        Subscription subscription,
-                                       const std::string& earlier_id) {
+                                       const std::string& earlier_id,
+                                       const std::string& key) {
   Waiting waiting{.call = call, .subscription = std::move(subscription)};
   FrameworkInfo& info = *waiting.call.mutable_framework_info();
   info.DiscardUnknownFields();
@@ -187,8 +190,39 @@ std::string Frameworks::SubscribeAgain(const Call::Subscribe& call,
   }
   bytes_ += info.ByteSizeLong();
   waiting_.emplace(id, std::move(waiting));
+  // The registry keeps the order, so the record precedes its framework.
+  if (!key.empty() && StoredId(key) != id) StoreId(key, id);
   Proceed(id);
   return id;
+}
+
+std::string Frameworks::StoredId(const std::string& key) const {
+  const auto id = registry::ReadRecord<mesos::v1::FrameworkID>(
+      context_.registry->state(), kFirstAttemptPrefix + key);
+  return id ? id->value() : "";
+}
+
+// Also erases the records of the frameworks that have gone.
+void Frameworks::StoreId(const std::string& key, const std::string& id) {
+  const registry::RegistryState& state = context_.registry->state();
+  // A subscription never writes a cluster's first record, because masters
+  // before 3.1 could no longer run.
+  if (state.network().empty() && state.hosts().empty()) return;
+  registry::Operation write;
+  for (const auto& [other, known] :
+       registry::ReadRecords<mesos::v1::FrameworkID>(state,
+                                                     kFirstAttemptPrefix)) {
+    if (other != key && !state.frameworks().contains(known.value()) &&
+        !waiting_.contains(known.value()))
+      registry::EraseRecord(kFirstAttemptPrefix + other, write);
+  }
+  mesos::v1::FrameworkID record;
+  record.set_value(id);
+  registry::PutRecord(kFirstAttemptPrefix + key, record, write);
+  context_.registry->Apply(std::move(write), [id](const absl::Status& outcome) {
+    LOG_IF(WARNING, !outcome.ok())
+        << "cannot store the first attempt of " << id << ": " << outcome;
+  });
 }
 
 Frameworks::Waiting Frameworks::Take(WaitingById::iterator it) {

@@ -48,9 +48,13 @@ class Frameworks {
                  Subscription subscription);
   // The same, but a framework without an id gets `earlier_id` unless that is
   // empty or has ended. Returns the id, which is `earlier_id` after a refusal.
+  // A new id is stored under `key`, unless that is empty.
   std::string SubscribeAgain(const mesos::v1::scheduler::Call::Subscribe& call,
                              Subscription subscription,
-                             const std::string& earlier_id);
+                             const std::string& earlier_id,
+                             const std::string& key);
+  // The id that any leader has stored under `key`, or empty.
+  std::string StoredId(const std::string& key) const;
 
   // Unavailable means that the registry did not accept the write, and that
   // nothing has changed.
@@ -97,6 +101,7 @@ class Frameworks {
   absl::Status CheckRoom(const mesos::v1::FrameworkInfo& info) const;
   bool InRegistry(const mesos::v1::FrameworkInfo& info) const;
   void Refuse(Subscription subscription, const std::string& reason);
+  void StoreId(const std::string& key, const std::string& id);
   void Proceed(const std::string& id);
   void OnWritten(const std::string& id, const absl::Status& outcome);
   Waiting Take(WaitingById::iterator it);

@@ -5,8 +5,10 @@
 #include <memory>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/media.h"
+#include "core/crypto/secret.h"
 #include "core/master/http/calls.h"
 #include "core/master/http/framework_metrics.h"
 #include "core/master/secrets/registry_logins.h"
@@ -144,7 +146,8 @@ void SchedulerApi::Subscribe(const http::Request& request, const Call& call,
   const mesos::v1::FrameworkInfo& info = call.subscribe().framework_info();
   Registration* const registration = RegistrationOf(request, info);
   if (registration != nullptr
-          ? AttemptIn(request)->Precedes(registration->latest)
+          ? AttemptIn(request)->Precedes(registration->latest) ||
+                !RecordAttempt(request, registration->framework_id)
           : !RecordAttempt(request, info.id().value())) {
     return responder.Send(Response::Text(
         503, "A later SUBSCRIBE of this scheduler has already arrived"));
@@ -163,9 +166,9 @@ void SchedulerApi::Subscribe(const http::Request& request, const Call& call,
     return frameworks_.Subscribe(call.subscribe(), std::move(subscription));
   const bool is_repeated = request.headers.Has(wire::kFirstAttemptHeader);
   registration->latest = *AttemptIn(request);
-  registration->framework_id =
-      frameworks_.SubscribeAgain(call.subscribe(), std::move(subscription),
-                                 is_repeated ? registration->framework_id : "");
+  registration->framework_id = frameworks_.SubscribeAgain(
+      call.subscribe(), std::move(subscription),
+      is_repeated ? registration->framework_id : "", registration->key);
 }
 
 SchedulerApi::Registration* SchedulerApi::RegistrationOf(
@@ -181,12 +184,14 @@ SchedulerApi::Registration* SchedulerApi::RegistrationOf(
              nullptr;
     });
   }
-  return &registrations_[{
-      AttemptIn(request, wire::kFirstAttemptHeader)
-          .value_or(*attempt)
-          .ToString(),
-      std::hash<std::string>()(absl::StrCat(info.name().size(), " ",
-                                            info.name(), info.principal()))}];
+  const wire::SubscribeAttempt first =
+      AttemptIn(request, wire::kFirstAttemptHeader).value_or(*attempt);
+  const std::string key = absl::BytesToHexString(
+      auth::Sha256(absl::StrCat(first.ToString(), " ", info.name().size(), " ",
+                                info.name(), info.principal())));
+  if (!registrations_.contains(key))
+    registrations_[key] = {key, frameworks_.StoredId(key), *attempt};
+  return &registrations_[key];
 }
 
 bool SchedulerApi::RecordAttempt(const http::Request& request,

@@ -54,6 +54,8 @@ class SchedulerApi {
                  http::Responder responder);
   // The attempts of one scheduler to get an id.
   struct Registration {
+    std::string
+        key;  // A hash of the first attempt, the name and the principal.
     std::string framework_id;
     wire::SubscribeAttempt latest;
   };
@@ -88,8 +90,7 @@ class SchedulerApi {
   std::map<Call::Type, Dispatch::SchedulerHandler> handlers_;
   std::map<std::string, MessageHandler> messages_;
   std::map<std::string, wire::SubscribeAttempt> attempts_;  // By framework id.
-  // By the first attempt, and a hash of the name and the principal.
-  std::map<std::pair<std::string, size_t>, Registration> registrations_;
+  std::map<std::string, Registration> registrations_;       // By key.
   api::ReusedMessage<Call> call_;  // The call that is being handled.
 };
 
