@@ -116,6 +116,30 @@ SCENARIO(Hosts, OnlyAValidTokenAdmits) {
   EXPECT_NOW(IsRefused(c.TryJoin(host, token), "expired at"));
 }
 
+SCENARIO(Hosts, ARepeatedRequestGetsItsFirstToken) {
+  JoinedCluster c(world);
+  const auto create = [&](const char* id) {
+    const http::Response response =
+        c.Ask({.method = "POST",
+               .target = "/join-tokens",
+               .headers = {{"Quorate-Request-Id", id}},
+               .body = R"({"role": "agent"})"});
+    const auto body = json::Parse(response.body).value_or(json::Value());
+    return hosts::ParseJoinToken(body["token"].AsString())
+        .value_or(hosts::JoinToken());
+  };
+  const hosts::JoinToken first = create("a");
+  REQUIRE_NOW(!first.secret.empty());
+  c.PowerOff(1min);
+  c.AwaitHealthy();
+  EXPECT_NOW(create("a").secret == first.secret);
+  EXPECT_NOW(create("b").secret != first.secret);
+  c.Join(c.NewHost(), first);
+  c.Ask({.method = "DELETE",
+         .target = "/join-tokens/" + hosts::JoinTokenId(first.secret)});
+  EXPECT_NOW(create("a").secret != first.secret);
+}
+
 // Requests that are malformed, too large or not permitted change nothing.
 SCENARIO(Hosts, BadRequestsAreRefused) {
   JoinedCluster c(world);

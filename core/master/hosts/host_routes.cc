@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/crypto/secret.h"
 #include "core/json/copy.h"
 #include "core/master/auth/protected_changes.h"
 #include "core/master/hosts/join_routes.h"
@@ -28,6 +29,13 @@ void WriteJoinToken(const registry::Registry::JoinToken& token,
   writer.Key("role").String(RoleName(HostRole(token.master())));
   writer.Key("creator").String(token.creator());
   writer.Key("expires").String(TimeText(token.expires()));
+}
+
+// Identifies a request and its repetitions. It is empty without a request id.
+std::string TokenRequestKey(const Request& request) {
+  const std::string id = request.headers.Get("Quorate-Request-Id").value_or("");
+  if (id.empty()) return "";
+  return absl::StrCat(*request.principal, "\n", id, "\n", request.body);
 }
 
 }  // namespace
@@ -160,7 +168,7 @@ absl::StatusOr<HostRoutes::Token> HostRoutes::Requested(
   const size_t valid = std::ranges::count_if(
       context_.registry->state().join_tokens(),
       [this](const auto& each) { return !HasExpired(each.second); });
-  if (valid + pending_tokens_ >= kMaxTokens) {
+  if (valid + pending_tokens_.size() >= kMaxTokens) {
     return absl::FailedPreconditionError(
         absl::StrCat("A cluster may have ", kMaxTokens,
                      " join tokens, and each admits any number of hosts; "
@@ -175,28 +183,54 @@ absl::StatusOr<HostRoutes::Token> HostRoutes::Requested(
 }
 
 void HostRoutes::CreateToken(const Request& request, Responder responder) {
+  const hosts::Authority& authority = authority_.shared().authority;
+  const std::string key = TokenRequestKey(request);
+  // The registry has only a hash, so each leader derives the secret again. It
+  // depends on the time, so that no request brings a revoked token back.
+  const auto derive = [&](const Token& token) {
+    return hosts::HexHash(
+               auth::HmacSha256(
+                   authority.key,
+                   absl::StrCat("join token ", token.created().nanoseconds(),
+                                " ", key)))
+        .substr(0, 32);
+  };
+  const auto answer = [&](const Token& token, const std::string& secret) {
+    const hosts::JoinToken text{HostRole(token.master()),
+                                hosts::HexHash(authority.certificate), secret,
+                                authority_.Masters()};
+    std::string body;
+    json::JsonWriter writer(&body);
+    WriteJoinToken(token, writer.StartObject());
+    writer.Key("token").String(text.ToString()).EndObject();
+    Response response = Response::Json(std::move(body));
+    response.headers.Set("Cache-Control", "no-store");
+    return response;
+  };
+  if (!key.empty()) {
+    if (pending_tokens_.contains(key))
+      return responder.Send(
+          Response::Text(503, "This token is being stored; try again"));
+    for (const auto& [id, known] : context_.registry->state().join_tokens()) {
+      if (!HasExpired(known) && known.hash() == hosts::HexHash(derive(known)))
+        return responder.Send(answer(known, derive(known)));
+    }
+  }
   absl::StatusOr<Token> token = Requested(request);
   if (!token.ok()) return responder.Send(ErrorResponse(token.status()));
-  const hosts::JoinToken text{
-      HostRole(token->master()),
-      hosts::HexHash(authority_.shared().authority.certificate),
-      hosts::NewHexSecret(context_.environment.random()), authority_.Masters()};
-  token->set_hash(hosts::HexHash(text.secret));
-  token->set_id(hosts::JoinTokenId(text.secret));
-  std::string body;
-  json::JsonWriter writer(&body);
-  WriteJoinToken(*token, writer.StartObject());
-  writer.Key("token").String(text.ToString()).EndObject();
+  const std::string secret =
+      key.empty() ? hosts::NewHexSecret(context_.environment.random())
+                  : derive(*token);
+  token->set_hash(hosts::HexHash(secret));
+  token->set_id(hosts::JoinTokenId(secret));
+  const Response response = answer(*token, secret);
   registry::Operation operation;
   *operation.mutable_add_join_token() = *std::move(token);
-  ++pending_tokens_;
+  const auto pending = pending_tokens_.insert(key);
   ApplyAndRespond(context_, std::move(operation), std::move(responder),
-                  [this, body](const absl::Status& outcome) {
-                    --pending_tokens_;
-                    if (!outcome.ok()) return ErrorResponse(outcome);
-                    Response response = Response::Json(body);
-                    response.headers.Set("Cache-Control", "no-store");
-                    return response;
+                  [this, pending, response](const absl::Status& outcome) {
+                    pending_tokens_.erase(pending);
+                    return outcome.ok() ? response : ErrorResponse(outcome);
                   });
 }
 

@@ -5,6 +5,8 @@
 
 #include <chrono>
 #include <cstddef>
+#include <set>
+#include <string>
 
 #include "core/master/hosts/host_table.h"
 #include "core/master/http/dispatch.h"
@@ -36,7 +38,8 @@ class HostRoutes {
   Context& context_;
   const HostAuthority& authority_;
   HostTable& table_;
-  size_t pending_tokens_ = 0;  // Those that wait for the registry.
+  // The request keys of the tokens that wait for the registry.
+  std::multiset<std::string> pending_tokens_;
 };
 
 }  // namespace quorate::master

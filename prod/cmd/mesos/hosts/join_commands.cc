@@ -184,9 +184,11 @@ void AwaitFounder(Session& session, OwnCluster& cluster,
 void ShowFounded(Session& session, OwnCluster& cluster,
                  const LocalMember& member) {
   const auto token = [&](Role role) {
-    const http::Request request = JsonPost(
+    http::Request request = JsonPost(
         "/join-tokens", absl::StrCat(R"({"role": ")", hosts::RoleName(role),
                                      R"(", "lifetime_seconds": 86400})"));
+    request.headers.Set("Quorate-Request-Id",
+                        session.environment().random().Uuid());
     return session
         .Check(client::DecodeText<client::JoinTokenInfo>(cluster.Ask(request)))
         .token;
