@@ -172,6 +172,28 @@ SCENARIO(Requests, ARepeatedRestartGetsItsFirstDeployment) {
   EXPECT_NOW(second != first);
 }
 
+SCENARIO(Requests, AJobRunsOnceAfterALostAnswer) {
+  BusyHost s(world);
+  s.Deploy(1);
+  // The last repetitions arrive after the run has ended.
+  int left = 10;
+  auto& loses = s.stack.product.cluster.network().loses_segment;
+  loses = [&, client = static_cast<sim::Process*>(nullptr)](
+              sim::Process& from, sim::Process& to,
+              absl::string_view bytes) mutable {
+    if (absl::StartsWith(bytes, "PUT /v1/scheduler/job/")) client = &from;
+    return &to == client && absl::StartsWith(bytes, "HTTP/1.1 204") &&
+           left-- > 0;
+  };
+  s.Run("run report@kiosk");
+  loses = nullptr;
+  EXPECT_NOW(left < 0);
+  const auto answer =
+      s.stack.mesos.Chronos({.target = "/v1/scheduler/job/report@kiosk/runs"});
+  REQUIRE_NOW(answer.ok());
+  EXPECT_NOW((*answer)["runs"].items().size() == 1);
+}
+
 SCENARIO(Collection, ALargeManifestIsRefusedAsSuch) {
   BusyHost s(world);
   const auto answer = s.stack.mesos.Master(

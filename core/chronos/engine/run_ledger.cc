@@ -100,7 +100,13 @@ void RunLedger::OpenDueRuns(Job& job, Millis now) {
 }
 
 void RunLedger::OpenManualRun(Job& job, std::string arguments, Millis now) {
+  OpenRequestedRun(job, std::move(arguments), "", now);
+}
+
+void RunLedger::OpenRequestedRun(Job& job, std::string arguments,
+                                 std::string request_id, Millis now) {
   Run& run = NewRun(job, Run::MANUAL, now);
+  run.set_request_id(std::move(request_id));
   run.set_arguments(std::move(arguments));
   Admit(job, run, now);
 }

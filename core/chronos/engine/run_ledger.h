@@ -41,6 +41,8 @@ class RunLedger {
   void OpenDueRuns(Job& job, Millis now);
   // Also starts a disabled job, and uses no repetition.
   void OpenManualRun(Job& job, std::string arguments, Millis now);
+  void OpenRequestedRun(Job& job, std::string arguments, std::string request_id,
+                        Millis now);
 
   // Gives an open run its final state. Invalidates `run`.
   void Close(Job& job, Run& run, Run::State outcome, absl::string_view reason,

@@ -269,10 +269,21 @@ Result RunNow(const ApiCall& call) {
         call, "run another command with 'mesos run SERVICE COMMAND'"));
     RETURN_IF_ERROR(call.Authorize(call.job->definition));
   }
+  const std::string id =
+      call.request.headers.Get("Quorate-Request-Id").value_or("");
+  if (id.size() > 128)
+    return absl::InvalidArgumentError("a request id may have 128 bytes");
+  for (const auto* runs : {&call.job->open_runs, &call.job->history}) {
+    for (const auto& [number, run] : *runs) {
+      if (!id.empty() && run.request_id() == id &&
+          run.arguments() == call.Query("arguments"))
+        return NoContent();
+    }
+  }
   RETURN_IF_ERROR(CheckRunShare(call.caller, call.engine.table(), *call.job));
   call.Record(call.segment, history::kind::kRequested, "run now");
-  call.engine.ledger().OpenManualRun(*call.job, call.Query("arguments"),
-                                     call.now);
+  call.engine.ledger().OpenRequestedRun(*call.job, call.Query("arguments"), id,
+                                        call.now);
   return NoContent();
 }
 

@@ -131,6 +131,7 @@ void WriteRun(const Job& job, const Run& run, absl::string_view url_prefix,
   if (run.preemptions() > 0) out.Key("preemptions").Int(run.preemptions());
   out.Key("ended").String(TimeText(run.ended_ms()));
   if (!run.arguments().empty()) out.Key("arguments").String(run.arguments());
+  if (!run.request_id().empty()) out.Key("requestId").String(run.request_id());
   out.Key("attempts").StartArray();
   for (const Attempt& attempt : run.attempts()) {
     WriteAttempt(attempt, url_prefix, out);
@@ -284,6 +285,7 @@ std::string RunsJson(const Job& job, size_t limit,
   out.StartObject().Key("name").String(job.name());
   out.Key("missedCount").Int(job.state.missed_count());
   out.Key("lostCount").Int(job.state.lost_count());
+  out.Key("keepsRequestIds").Bool(true);
   out.Key("runs").StartArray();
   for (const Run* run : NewestFirst(job, limit)) {
     WriteRun(job, *run, url_prefix, out);

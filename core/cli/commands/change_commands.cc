@@ -13,6 +13,7 @@
 #include "core/cli/commands/follow_command.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/older_marathon.h"
+#include "core/cli/commands/operations_command.h"
 #include "core/cli/commands/project_commands.h"
 #include "core/cli/commands/replica_commands.h"
 #include "core/cli/commands/service_names.h"
@@ -192,28 +193,61 @@ std::string LocalProjectToRollBack(Session& session,
                                                 : effect});
 }
 
-// The oldest run that was started by hand after the run `previous`.
-client::Run ManualRunAfter(Session& session, const client::RunList& history,
-                           uint64_t previous) {
+struct RunRequest {
+  std::string id;
+  uint64_t previous = 0;  // The number of the job's newest run before it.
+};
+
+RunRequest QueueRun(Session& session, const Workload& job,
+                    const std::string& arguments) {
+  const std::string id = session.environment().random().Uuid();
+  const http::Request request{
+      .method = "PUT",
+      .target = job.Path() + "?arguments=" + http::PercentEncode(arguments),
+      .headers = {{"Quorate-Request-Id", id}}};
+  const auto before = session.Check(FetchRuns(session, job));
+  auto queued = session.Chronos(request);
+  // Chronos up to 3.3 would start a second run, and a failover may lead to one.
+  bool may_repeat = before.source["keepsRequestIds"].AsBool();
+  const io::Instant deadline = session.clock().Now() + Deployer::kMaxOutage;
+  while (absl::IsUnavailable(queued.status())) {
+    if (!may_repeat || session.clock().Now() >= deadline) {
+      session.Fail(absl::StrCat(
+          queued.status().message(), "; the run may be queued, so check with ",
+          problems::Advice(problems::Remedy::kShowOutput, job.FullName()),
+          " before you repeat it"));
+    }
+    session.Sleep(std::chrono::seconds(1));
+    const auto runs = FetchRuns(session, job);
+    if (absl::IsUnavailable(runs.status())) continue;
+    may_repeat = runs.ok() && runs->source["keepsRequestIds"].AsBool();
+    if (may_repeat) queued = session.Chronos(request);
+  }
+  session.Check(queued);
+  return {id, before.runs.empty() ? 0 : before.runs.front().number};
+}
+
+// Chronos up to 3.3 shows no ids, so there it is the next manual run.
+client::Run FetchOwnRun(Session& session, const Workload& job,
+                        const RunRequest& request) {
+  const auto history = session.Check(
+      ThroughFailover(session, [&] { return FetchRuns(session, job); }));
   const client::Run* found = nullptr;
   for (const client::Run& run : history.runs) {
-    if (run.number > previous && run.trigger == "manual") found = &run;
+    const absl::string_view id = run.source["requestId"].AsString();
+    if (id == request.id) return run;
+    if (id.empty() && run.number > request.previous && run.trigger == "manual")
+      found = &run;
   }
   if (found == nullptr) session.Fail("the run is not in the job's history");
   return *found;
 }
 
-client::Run AwaitRun(Session& session, const Workload& job, uint64_t previous) {
-  io::Instant last_answer = session.clock().Now();
+client::Run AwaitRun(Session& session, const Workload& job,
+                     const RunRequest& request) {
   std::string last_line;
   for (;; session.Sleep(Deployer::kPollInterval)) {
-    const auto answer = FetchRuns(session, job);
-    if (absl::IsUnavailable(answer.status()) &&
-        session.clock().Now() - last_answer < Deployer::kMaxOutage) {
-      continue;
-    }
-    last_answer = session.clock().Now();
-    client::Run run = ManualRunAfter(session, session.Check(answer), previous);
+    client::Run run = FetchOwnRun(session, job, request);
     const std::string line = Printable(
         absl::StrCat("job ", job.id, ": ", run.outcome,
                      run.attempts.empty()
@@ -466,28 +500,12 @@ void RunJob(Session& session) {
                   problems::Advice(problems::Remedy::kRunService, name) +
                   " runs the service"));
   const Workload job = FindJob(session, name);
-  const auto before = session.Check(FetchRuns(session, job));
-  const uint64_t previous =
-      before.runs.empty() ? 0 : before.runs.front().number;
-  const auto queued = session.Chronos(
-      {.method = "PUT",
-       .target = job.Path() + "?arguments=" + http::PercentEncode(arguments)});
-  if (absl::IsUnavailable(queued.status()) ||
-      absl::IsDeadlineExceeded(queued.status())) {
-    session.Fail(absl::StrCat(
-        queued.status().message(), "; the run may be queued, so check with ",
-        problems::Advice(problems::Remedy::kShowOutput, job.FullName()),
-        " before you repeat it"));
-  }
-  session.Check(queued);
+  const RunRequest request = QueueRun(session, job, arguments);
   if (detach) {
-    return session.Show(
-        ManualRunAfter(session, session.Check(FetchRuns(session, job)),
-                       previous)
-            .source,
-        {absl::StrCat("job ", job.id, ": queued")});
+    return session.Show(FetchOwnRun(session, job, request).source,
+                        {absl::StrCat("job ", job.id, ": queued")});
   }
-  const client::Run run = AwaitRun(session, job, previous);
+  const client::Run run = AwaitRun(session, job, request);
   session.Show(run.source, {});
   if (run.outcome == "succeeded") return;
   session.Note(problems::Advice(problems::Remedy::kShowOutput, job.FullName()) +
