@@ -7,6 +7,7 @@ import argparse
 import collections
 import concurrent.futures
 import io
+import json
 import pathlib
 import re
 import socket
@@ -20,6 +21,7 @@ from collections.abc import Callable
 from typing import Any
 
 from bench.docker import growth, systems
+from bench.figures import Rows, by_turns, markdown
 from prod.e2e.formats import released
 from prod.e2e.harness import hosts
 from prod.e2e.packages import debian_trees, founded, support
@@ -227,38 +229,45 @@ def parse() -> argparse.Namespace:
                         default=list(MEASURES))
     parser.add_argument("--against", choices=released.TESTED,
                         help="an earlier release, which takes Docker's place")
+    parser.add_argument("--also", choices=released.TESTED,
+                        help="an earlier release, on a third host")
+    parser.add_argument("--json", action="store_true", help="print all samples")
     parser.add_argument("--growth", type=int, nargs="+", metavar="COUNT",
                         help="instead measures Quorate's memory and disk "
                              "after so many deployments and job runs")
     return parser.parse_args()
 
 
-def measure(bench: Bench, both: list[systems.System],
+def measure(bench: Bench, engines: list[systems.System],
             flags: argparse.Namespace) -> None:
-    rows: dict[str, dict[str, list[float]]] = collections.defaultdict(
-        lambda: collections.defaultdict(list))
+    rows: Rows = collections.defaultdict(lambda: collections.defaultdict(list))
+    turns = by_turns(engines, flags.rounds)
     for name, method in MEASURES.items():
-        for system in both * flags.rounds if name in flags.only else ():
+        for system in turns if name in flags.only else ():
             for row, figure in method(bench, system).items():
                 print(f"{system.name}: {row}: {figure:.3f}", file=sys.stderr)
                 rows[row][system.name].append(figure)
         if method is Bench.idle:
-            for system in both:
+            for system in engines:
                 bench.prepare(system)
-    peer = both[0].name
-    print(f"| work | {peer} | Quorate | Quorate / {peer} |\n|---|---|---|---|")
+    names = [each.name for each in engines]
+    lines = []
     for row, samples in rows.items():
-        theirs, ours = (statistics.median(samples[each.name]) for each in both)
-        print(f"| {row} | {theirs:.5g} | {ours:.5g} | {ours / theirs:.2f} |")
+        medians = [statistics.median(samples[name]) for name in names]
+        lines.append([row, *(f"{each:.5g}" for each in medians),
+                      f"{medians[1] / medians[0]:.2f}"])
+    print(json.dumps(rows) if flags.json
+          else markdown(["work", *names, f"Quorate / {names[0]}"], lines))
 
 
-def boot_peer(site: founded.Site, release: str | None) -> systems.System:
+def boot_peer(site: founded.Site, release: str | None,
+              number: int = 1) -> systems.System:
     if release is None:
-        return systems.Docker(site, 1)
-    directory = site.directory / "release"
+        return systems.Docker(site, number)
+    directory = site.directory / f"release{number}"
     directory.mkdir()
     peer = systems.Quorate(
-        site, 1, released.packages(released.TESTED[release], directory))
+        site, number, released.packages(released.TESTED[release], directory))
     peer.name = release
     return peer
 
@@ -273,16 +282,18 @@ def main() -> None:
         # Behind a proxy the client closes first, and would run out of ports.
         # This process is in the site's own network namespace.
         pathlib.Path("/proc/sys/net/ipv4/tcp_max_tw_buckets").write_text("0")
-        both = [boot_peer(site, flags.against),
-                systems.Quorate(site, 2, support.packages())]
-        for system in both:
+        engines = [boot_peer(site, flags.against),
+                   systems.Quorate(site, 2, support.packages())]
+        if flags.also:
+            engines.append(boot_peer(site, flags.also, 3))
+        for system in engines:
             system.note_bare_memory()
-        for system in both:
+        for system in engines:
             system.start()
         bench = Bench(site, image, flags)
         # The daemons finish their start.
         time.sleep(10)
-        measure(bench, both, flags)
+        measure(bench, engines, flags)
 
 
 if __name__ == "__main__":
