@@ -1,5 +1,6 @@
 // What the cluster stores by itself, it also collects.
 
+#include <algorithm>
 #include <string>
 
 #include "absl/strings/match.h"
@@ -178,12 +179,13 @@ SCENARIO(Requests, AJobRunsOnceAfterALostAnswer) {
   // The last repetitions arrive after the run has ended.
   int left = 10;
   auto& loses = s.stack.product.cluster.network().loses_segment;
-  loses = [&, client = static_cast<sim::Process*>(nullptr)](
-              sim::Process& from, sim::Process& to,
-              absl::string_view bytes) mutable {
-    if (absl::StartsWith(bytes, "PUT /v1/scheduler/job/")) client = &from;
-    return &to == client && absl::StartsWith(bytes, "HTTP/1.1 204") &&
-           left-- > 0;
+  std::string received;  // By the command, since the last loss.
+  loses = [&](sim::Process&, sim::Process& to, absl::string_view bytes) {
+    if (std::ranges::count(s.stack.product.nodes, &to.host()) > 0) return false;
+    absl::StrAppend(&received, bytes);
+    if (!absl::StrContains(received, "HTTP/1.1 204")) return false;
+    received.clear();
+    return left-- > 0;
   };
   s.Run("run report@kiosk");
   loses = nullptr;
