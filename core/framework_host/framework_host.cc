@@ -435,21 +435,15 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     if (reads && absl::StartsWith(request.path, TaskProxy::kPrefix)) {
       return ServeTask(request, std::move(responder));
     }
-    // A read waits for all earlier changes.
-    if (!reads || term_->store.pending_bytes() > 0) {
-      const std::string obstacle = WriteObstacle(address_, candidate_.log());
-      if (!obstacle.empty()) return responder.Send(Error(503, obstacle));
-    }
     // The room that is left in the journal is for requests that free space.
     const bool may_free_space = request.method == "DELETE" ||
                                 request.path.ends_with("/delete") ||
                                 request.path.ends_with("::stop");
-    if (!reads && !may_free_space && candidate_.log() != nullptr &&
-        candidate_.log()->status().appends_on_full_disk) {
-      return responder.Send(Error(
-          503, absl::StrCat("Too few replicas can store changes (", address_,
-                            ": disk full). Make space on the full disk; "
-                            "deletions are still accepted.")));
+    // A read waits for all earlier changes.
+    if (!reads || term_->store.pending_bytes() > 0) {
+      const std::string obstacle =
+          WriteObstacle(address_, candidate_.log(), reads || may_free_space);
+      if (!obstacle.empty()) return responder.Send(Error(503, obstacle));
     }
     if (reads && rules_ != nullptr) {
       streams_.Watch(responder,
@@ -514,7 +508,8 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   }
 
   std::optional<http::Response> AnswerWhileStuck() {
-    const std::string obstacle = WriteObstacle(address_, candidate_.log());
+    const std::string obstacle =
+        WriteObstacle(address_, candidate_.log(), /*may_use_last_room=*/true);
     if (obstacle.empty()) return std::nullopt;
     return Error(503, obstacle + " The request may still take effect then.");
   }

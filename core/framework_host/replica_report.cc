@@ -20,7 +20,8 @@ std::vector<log::LogStatus::Peer> ReplicasOf(const std::string& address,
                       {.id = status.member_id,
                        .address = address,
                        .member = true,
-                       .state = full ? "disk full" : "ok"});
+                       .state = full ? "disk full" : "ok",
+                       .appends_on_full_disk = status.appends_on_full_disk});
   return status.peers;
 }
 
@@ -66,8 +67,10 @@ std::string ReplicasJson(const std::string& address, const log::LogNode* log) {
   return text;
 }
 
-std::string WriteObstacle(const std::string& address, const log::LogNode* log) {
+std::string WriteObstacle(const std::string& address, const log::LogNode* log,
+                          bool may_use_last_room) {
   size_t members = 0;
+  size_t with_room = 0;
   bool any_full = false;
   std::vector<std::string> unable;
   for (const log::LogStatus::Peer& replica : ReplicasOf(address, log)) {
@@ -75,15 +78,18 @@ std::string WriteObstacle(const std::string& address, const log::LogNode* log) {
     ++members;
     const std::string& state = replica.state;
     if (state == "ok" || state == "behind" || state == "damaged") continue;
+    if (replica.appends_on_full_disk) ++with_room;
     any_full |= state == "disk full";
     unable.push_back(absl::StrCat(replica.address, ": ", state));
   }
+  const bool takes_deletions = 2 * (unable.size() - with_room) < members;
   if (!any_full || 2 * unable.size() < members ||
-      log->status().appends_on_full_disk)
+      (takes_deletions && may_use_last_room))
     return "";
   return absl::StrCat(
       "Too few replicas can store changes (", absl::StrJoin(unable, "; "),
-      "). Make space on the full disks, and start the replicas that are down.");
+      "). Make space on the full disks, and start the replicas that are down.",
+      takes_deletions ? " Deletions are still accepted." : "");
 }
 
 }  // namespace quorate::framework_host

@@ -16,8 +16,10 @@ inline constexpr char kReplicasPath[] = "/quorate/replicas";
 std::string ReplicasJson(const std::string& address, const log::LogNode* log);
 
 // Explains that full disks leave the leader without a quorum for writes. Empty
-// if that is not so. The arguments are the same.
-std::string WriteObstacle(const std::string& address, const log::LogNode* log);
+// if that is not so. The room that is left in their journals counts only if
+// `may_use_last_room`.
+std::string WriteObstacle(const std::string& address, const log::LogNode* log,
+                          bool may_use_last_room = false);
 
 }  // namespace quorate::framework_host
 

@@ -138,8 +138,9 @@ struct LogOptions {
     kAsHostDecides,
   };
   Rivalry rivalry = Rivalry::kByLength;
-  // On a full disk, an only member accepts entries while its journal has room,
-  // because one of them may be the change that frees the disk.
+  // On a full disk, a member accepts the entries that need its vote while its
+  // journal has room, because one of them may be the change that frees the
+  // disk.
   bool appends_on_full_disk = false;
 };
 
@@ -202,6 +203,7 @@ struct LogStatus {
     int declared_quorum = 0;
     // The protocol version of the link to the member, or 0 without a link.
     uint32_t protocol_version = 0;
+    bool appends_on_full_disk = false;  // As in its own status.
   };
   std::vector<Peer> peers;
   // A peer address at which something other than a replica of this log answers:

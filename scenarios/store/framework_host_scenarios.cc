@@ -131,6 +131,21 @@ SCENARIO(FrameworkHost, ChangesAreRefusedWhileTheStoreIsBehind) {
   EXPECT_NOW(c.Get(only, "b").status == 404);
 }
 
+SCENARIO(FrameworkHost, FullDisksStillTakeDeletions) {
+  KeyValueCluster c(world, sim::StoreKind::kLog);
+  FrameworkHostNode& old = c.group.AwaitLeader();
+  world.RunFor(10s);
+  for (auto* node : c.group.instances()) node->files().SetFull(true);
+  for (int i = 0; i < 20 && c.Put(old, "a", "1") == 200; ++i) world.RunFor(2s);
+  EXPECT_NOW(c.Put(old, "a", "2") == 503);
+  EXPECT_NOW(c.client.Call(old.address(), "DELETE", c.Target("a")).status ==
+             200);
+  old.Kill();
+  const http::Response read = c.Get(c.group.AwaitLeaderOtherThan(old), "a");
+  EXPECT_NOW(read.status == 200);
+  EXPECT_NOW(read.body.empty());
+}
+
 SCENARIO(FrameworkHost, FullDisksAreReportedAndDelayNoAnswer) {
   KeyValueCluster c(world, sim::StoreKind::kLog);
   FrameworkHostNode& leader = c.group.AwaitLeader();
@@ -153,7 +168,8 @@ SCENARIO(FrameworkHost, FullDisksAreReportedAndDelayNoAnswer) {
     if (node != &leader && node != &standby) node->LosePower();
   }
   const io::Instant start = world.now();
-  EXPECT_NOW(c.Put(leader, "b", "1") == 503);
+  // This exceeds the room in the journal.
+  EXPECT_NOW(c.Put(leader, "b", std::string(1 << 20, 'x')) == 503);
   EXPECT_NOW(absl::StrContains(c.Get(leader, "b").body, "disk full"));
   EXPECT_NOW(world.now() - start < 12s);
   full.files().SetFull(false);

@@ -50,7 +50,7 @@ void AcceptorDriver::OnWrite(const MemberId& from, Write* write) {
   }
   applier_.MutateOnAccept(*write);
   std::vector<Outgoing> answers;
-  replica_.acceptor().OnWrite(from, write, &answers);
+  replica_.OnWrite(from, write, applier_.Alone(), &answers);
   SendAll(std::move(answers));
 }
 
@@ -75,6 +75,7 @@ void AcceptorDriver::OnHeartbeat(const MemberId& from,
   reply.set_declared_quorum(options_.quorum);
   reply.set_address(options_.address.ToString());
   reply.set_stored_upto(replica_.StoredUpto());
+  if (replica_.AppendsOnFullDisk()) reply.set_appends_on_full_disk(true);
   watch_.OnHeartbeat(from, heartbeat);
   applier_.NoteEpoch(heartbeat.epoch());
   replica_.acceptor().OnCommit(FromProto(heartbeat.ballot()), heartbeat.epoch(),

@@ -44,6 +44,9 @@ void EntryReader::OnFetch(const MemberId& from, const Fetch& fetch) {
                   for (const Entry& entry : read.entries) {
                     *reply.add_entries() = *entry;
                   }
+                  if (const Entry next = replica_.WaitingEntry(position);
+                      next && read.entries.empty())
+                    *reply.add_entries() = *next;
                   outbox_.Send(std::move(answer));
                   if (read.damaged) {
                     replica_.NoteDamaged(position + read.entries.size());

@@ -225,10 +225,36 @@ void LocalReplica::OnDiskFull(bool full) {
   listener_->OnDiskSpaceChanged();
 }
 
-void LocalReplica::JudgeFullDisk(bool is_alone) {
-  if (!options_.appends_on_full_disk || !persistence_.disk_full()) return;
-  acceptor_->set_disk_full(!is_alone || persistence_.free_bytes() <=
-                                            acceptor_->pending_bytes());
+// A leader repeats a Write only while it lacks a quorum. Refusing the first one
+// therefore saves the journal's room for as long as the other members suffice.
+void LocalReplica::OnWrite(const MemberId& from, Write* write, bool is_alone,
+                           std::vector<Outgoing>* answers) {
+  const bool is_repeated =
+      std::exchange(last_asked_, write->position()) == write->position();
+  const bool is_full = acceptor_->disk_full();
+  if (is_full && options_.appends_on_full_disk && (is_alone || is_repeated)) {
+    const bool fits =
+        acceptor_->pending_bytes() + write->entry().ByteSizeLong() <=
+        persistence_.free_bytes();
+    if (!fits) last_unfit_ = write->position();
+    acceptor_->set_disk_full(!fits);
+  }
+  acceptor_->OnWrite(from, write, answers);
+  acceptor_->set_disk_full(is_full);
+}
+
+bool LocalReplica::AppendsOnFullDisk() const {
+  return options_.appends_on_full_disk && persistence_.disk_full() &&
+         persistence_.free_bytes() > acceptor_->pending_bytes() &&
+         acceptor_->learned_upto() > last_unfit_;
+}
+
+Entry LocalReplica::WaitingEntry(uint64_t position) const {
+  if (!options_.appends_on_full_disk || !persistence_.disk_full())
+    return nullptr;
+  const auto found = std::ranges::find(persistence_.absorbed(), position,
+                                       &LearnedEntry::position);
+  return found == persistence_.absorbed().end() ? nullptr : found->entry;
 }
 
 std::map<uint64_t, Slot> LocalReplica::Unsettled() {

@@ -98,8 +98,12 @@ class LocalReplica final : private Persistence::Listener {
   // `history`. One write runs at a time; what arrives meanwhile shares the
   // next.
   void Flush(PeerHistory& history);
-  // Applies LogOptions::appends_on_full_disk to the acceptor.
-  void JudgeFullDisk(bool is_alone);
+  // Acceptor::OnWrite, with LogOptions::appends_on_full_disk applied.
+  void OnWrite(const MemberId& from, Write* write, bool is_alone,
+               std::vector<Outgoing>* answers);
+  bool AppendsOnFullDisk() const;
+  // Returns the learned entry if it waits in memory for space, or else null.
+  Entry WaitingEntry(uint64_t position) const;
 
   // These report a chosen entry to the acceptor, as Acceptor::OnLearned and
   // Acceptor::OnChosen do. A second value at one position ends the process.
@@ -159,6 +163,8 @@ class LocalReplica final : private Persistence::Listener {
   uint64_t flushed_write_ = 0;  // The latest write that was given to the disk.
   uint32_t newest_generation_ = 0;
   uint64_t damaged_found_ = 0;
+  uint64_t last_asked_ = 0;  // The position of the latest Write.
+  uint64_t last_unfit_ = 0;  // That of the latest one that had no room.
 };
 
 }  // namespace quorate::log

@@ -420,7 +420,6 @@ void LogNode::Core::Settle() {
   if (settling_ || replica_.failed() || !replica_.ready()) return;
   settling_ = true;
   while (!replica_.failed() && replica_.ready()) {
-    replica_.JudgeFullDisk(applier_.Alone());
     if (outbox_.has_local()) {
       LogMessage message = outbox_.TakeLocal();
       Dispatch(&message);

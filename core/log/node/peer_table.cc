@@ -58,6 +58,7 @@ void PeerTable::NoteHeartbeatReply(const MemberId& from,
   facts.not_voting = reply.silent();
   if (!reply.silent()) facts.status = ACTIVE;
   facts.disk_full = reply.disk_full();
+  facts.appends_on_full_disk = reply.appends_on_full_disk();
   facts.damaged = reply.damaged();
 }
 

@@ -27,6 +27,7 @@ struct PeerFacts {
   int declared_quorum = 0;
   bool not_voting = false;
   bool disk_full = false;
+  bool appends_on_full_disk = false;
   uint64_t damaged = 0;
   MemberStatus status = ACTIVE;
   bool admitted = false;  // A Hello from the peer has passed all checks.

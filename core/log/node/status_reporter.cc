@@ -254,6 +254,7 @@ LogStatus::Peer StatusReporter::Describe(const MemberId& id,
     peer.state = "not voting";
   } else if (facts.disk_full) {
     peer.state = "disk full";
+    peer.appends_on_full_disk = facts.appends_on_full_disk;
   } else if (facts.damaged > 0) {
     peer.state = "damaged";
   } else if (facts.learned_upto + kBehind < applier_.applied()) {
@@ -372,8 +373,7 @@ LogStatus StatusReporter::status() const {
   status.leader_address = std::string(watch_.LeaderAddress());
   if (!status.leader_address.empty()) status.leader_id = watch_.leader();
   status.voting = gate_.Voting();
-  status.appends_on_full_disk =
-      replica_.disk().disk_full() && !replica_.acceptor().disk_full();
+  status.appends_on_full_disk = replica_.AppendsOnFullDisk();
   std::map<MemberId, PeerFacts> peers = peer_table_.facts();
   for (const Member& member : applier_.config().members()) {
     if (member.id() == replica_.me()) continue;
