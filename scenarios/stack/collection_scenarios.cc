@@ -73,6 +73,15 @@ SCENARIO(Collection, OldVersionsMakeRoomForNewSecrets) {
   EXPECT_NOW(s.Deleted() == BusyHost::Names({"kiosk/key.10", "kiosk/key.11"}));
 }
 
+SCENARIO(Collection, SecretsOfEarlierReleasesTakeNoRoom) {
+  BusyHost s(world);
+  for (int i = 0; i < 1000 && !world.failure(); ++i)
+    PutSecretAt(s, absl::StrCat("kiosk/key.abcd", 1000 + i));
+  s.Deploy(1);
+  PutSecretAt(s, "kiosk/password");
+  EXPECT_NOW(s.Secrets().size() == 1002);
+}
+
 SCENARIO(Collection, ALoginEndsTheOldestPlainOne) {
   BusyHost s(world);
   const json::Value printed = s.NewToken("mesos login --print");

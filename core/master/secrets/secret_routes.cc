@@ -36,6 +36,17 @@ size_t ValueBytes(const Keyring::Secret& secret) {
   return secret.sealed().size() - auth::Cipher::kTagBytes;
 }
 
+// Up to 3.3, `mesos deploy` stored STEM.HASH without a mark. A user may have
+// stored the same name, so these are never collected. They have limits of their
+// own instead, and so take no room from other secrets.
+bool MayBeLeftover(const Keyring::Secret& secret) {
+  constexpr size_t kHashDigits = 8;
+  const std::string& name = secret.name();
+  const size_t dot = name.find_last_not_of("0123456789abcdef");
+  return !IsAutomaticSecret(secret) && dot != std::string::npos &&
+         name[dot] == '.' && name.size() - dot - 1 == kHashDigits;
+}
+
 mesos::v1::TimeInfo ExpiryOf(const Keyring::Secret& deleted) {
   mesos::v1::TimeInfo time;
   time.set_nanoseconds(deleted.updated().nanoseconds() +
@@ -147,7 +158,7 @@ size_t SecretRoutes::CountUnreadable() const {
 
 // A master with the wrong key file must not add secrets that the other masters
 // cannot read.
-absl::Status SecretRoutes::CheckStorable(const std::string& name,
+absl::Status SecretRoutes::CheckStorable(const Keyring::Secret& added,
                                          size_t bytes) const {
   if (bytes == 0) return absl::InvalidArgumentError("The value is empty");
   if (bytes > auth::kMaxStoredSecretBytes) {
@@ -155,23 +166,25 @@ absl::Status SecretRoutes::CheckStorable(const std::string& name,
         "A secret may have ", auth::kMaxStoredSecretBytes >> 10, " KiB"));
   }
   RETURN_IF_ERROR(CheckMastersAreUpgraded(context_));
+  const std::string& name = added.name();
   const std::string team = name.substr(0, name.find('/'));
   Amount all, own;
-  const auto count = [&](const std::string& other, size_t size) {
+  const auto count = [&](const Keyring::Secret& other, size_t size) {
+    if (MayBeLeftover(other) != MayBeLeftover(added)) return;
     all = {all.secrets + 1, all.bytes + size};
-    if (auth::ScopeIncludes(team, other)) {
+    if (auth::ScopeIncludes(team, other.name())) {
       own = {own.secrets + 1, own.bytes + size};
     }
   };
-  count(name, bytes);
+  count(added, bytes);
   for (const auto& [other, size] : pending_) {
-    if (!IsDeletedSecret(other)) count(other, size);
+    if (!IsDeletedSecret(other)) count(latest_pending_.at(other), size);
   }
   for (const auto& [other, secret] : context_.registry->state().secrets()) {
     if (IsDeletedSecret(other)) continue;
     RETURN_IF_ERROR(context_.keyring->CheckReadable(secret));
     if (other == name) continue;
-    count(other, ValueBytes(secret));
+    count(secret, ValueBytes(secret));
   }
   RETURN_IF_ERROR(CheckWithin(own, kTeamLimit, "The scope '" + team + "'"));
   return CheckWithin(all, kClusterLimit, "A cluster");
@@ -195,12 +208,6 @@ void SecretRoutes::Store(const std::string& name, const std::string& value,
   secret.set_name(name);
   secret.set_updater(*request.principal);
   *secret.mutable_updated() = MakeTime(context_.clock().WallNow());
-  absl::Status status = CheckStorable(name, value.size());
-  if (status.ok()) {
-    status =
-        context_.keyring->Seal(value, context_.environment.random(), secret);
-  }
-  if (!status.ok()) return responder.Send(ErrorResponse(status));
   std::string answer = "{}";
   const auto& secrets = context_.registry->state().secrets();
   const Keyring::Secret* old =
@@ -209,6 +216,12 @@ void SecretRoutes::Store(const std::string& name, const std::string& value,
   if (HasTrueParameter(request, "automatic") &&
       (old == nullptr || IsAutomaticSecret(*old)))
     secret.mutable_updater()->append(kAutomaticMark);
+  absl::Status status = CheckStorable(secret, value.size());
+  if (status.ok()) {
+    status =
+        context_.keyring->Seal(value, context_.environment.random(), secret);
+  }
+  if (!status.ok()) return responder.Send(ErrorResponse(status));
   if (old != nullptr && context_.keyring->Open(*old).value_or("") != value) {
     // The registry writes in order, and nothing after a write that has failed.
     const auto kept =
@@ -304,7 +317,9 @@ bool SecretRoutes::IsCrowded(const std::string& name) const {
   const std::string team = name.substr(0, name.find('/'));
   Amount all, own;
   for (const auto& [other, secret] : context_.registry->state().secrets()) {
-    if (IsDeletedSecret(other) || collecting_.contains(other)) continue;
+    if (IsDeletedSecret(other) || collecting_.contains(other) ||
+        MayBeLeftover(secret))
+      continue;
     all = {all.secrets + 1, all.bytes + ValueBytes(secret)};
     if (auth::ScopeIncludes(team, other))
       own = {own.secrets + 1, own.bytes + ValueBytes(secret)};

@@ -61,7 +61,8 @@ class SecretRoutes {
   void ListUsers(const http::Request& request, http::Responder responder);
   void Restore(const http::Request& request, http::Responder responder);
   void Rekey(const http::Request& request, http::Responder responder);
-  absl::Status CheckStorable(const std::string& name, size_t bytes) const;
+  absl::Status CheckStorable(const registry::Registry::Secret& added,
+                             size_t bytes) const;
   bool IsPending(const std::string& name) const;
   // The stored names of the kept values of `name`, by their versions.
   std::map<int64_t, std::string> KeptValuesOf(const std::string& name) const;
