@@ -118,6 +118,7 @@ Release& Renew(Model& m, Project& project, State& file,
   }
   if (!project.is_group) {
     r.has_secret = m.Chance(30);
+    r.has_file_secret = r.has_secret && m.Knob("steps-file-secrets") != 0;
     r.has_upload = has("upload", 25);
     r.upload_is_writable = has("writable", 50);
     r.moves_tag = has("tag", 30);

@@ -90,6 +90,10 @@ void CheckInputs(Model& m, const Instance& instance, const Release& release) {
                   instance.ToString());
   if (release.has_secret)
     CheckSecret(m, instance, read("/run/secrets/key"), release.written_at);
+  if (release.has_file_secret)
+    m.checks.Always("a process has the secret of its release",
+                    NumberIn(read("/run/secrets/own")) == release.container,
+                    instance.ToString());
   if (release.has_upload)
     m.checks.Always("a process has the files of its release",
                     NumberIn(read("/app.conf")) == release.container,

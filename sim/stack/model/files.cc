@@ -170,7 +170,8 @@ std::string YamlOfService(const Project& project, const State& file,
   keys.Add(!r.restart.empty(), "restart: ", r.restart);
   keys.Add(r.memory_mb != 0, "mem_limit: ", r.memory_mb, "m");
   keys.Add(r.ignores_stop, "stop_grace_period: 3s");
-  keys.Add(r.has_secret, "secrets: [key]");
+  keys.Add(r.has_secret, "secrets: [key",
+           r.has_file_secret ? ", {target: own, source: " + name + "}]" : "]");
   keys.Add(r.moves_tag && !r.is_built, "pull_policy: always");
   ports.Add(r.port != 0, r.is_bound ? "'127.0.0.1:" : "'", r.port, ":80'");
   ports.Add(r.publishes_metrics, "'", project.PortOf(name) + 30, ":",
@@ -199,11 +200,15 @@ std::string YamlOfService(const Project& project, const State& file,
 std::string YamlOfProject(const Project& project, const State& file) {
   std::string services;
   Items volumes;
-  for (const auto& [name, service] : file)
+  std::string secrets;
+  for (const auto& [name, service] : file) {
     services += YamlOfService(project, file, name, volumes);
+    if (project.ReleaseOf(service).has_file_secret)
+      absl::StrAppend(&secrets, ", ", name, ": {file: ", name, ".conf}");
+  }
   return absl::StrCat("# Edit ", project.comment,
-                      "\nsecrets: {key: {external: true}}\nvolumes: {",
-                      volumes.text, "}\nservices:", services);
+                      "\nsecrets: {key: {external: true}", secrets,
+                      "}\nvolumes: {", volumes.text, "}\nservices:", services);
 }
 
 }  // namespace

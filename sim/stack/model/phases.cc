@@ -354,6 +354,7 @@ void Checkpoint(Model& m) {
     Observe(m, project);
   }
   for (auto& [name, volume] : m.data.volumes) CheckCopies(m, volume);
+  CheckFileSecrets(m);
 }
 
 void Audit(Model& m, bool is_last) {
@@ -368,9 +369,11 @@ void Audit(Model& m, bool is_last) {
     const bool has_images = std::ranges::any_of(
         m.stack.product.remote.built,
         [](const auto& disk) { return !disk.second.empty(); });
-    m.stack.world.RunFor(!m.is_short() ? 12min
-                         : has_images  ? kShortRetention + 2 * kPeriod
-                                       : kShortRetention);
+    // The masters keep an unused secret for ten minutes.
+    m.stack.world.RunFor(!m.is_short() || m.Knob("steps-file-secrets") != 0
+                             ? 12min
+                         : has_images ? kShortRetention + 2 * kPeriod
+                                      : kShortRetention);
     // After a jump of the clock, Chronos needs a minute to resume a schedule.
     m.checks.Await("every schedule goes on", 4 * kPeriod, [&] {
       return FindIdleSchedule(m, restarted - kTimeToCatchUp);

@@ -79,6 +79,7 @@ struct Release {
   bool stays_unhealthy = false;  // A failed check does not restart it.
   bool is_probed = false;        // Marathon sends it requests as a check.
   bool has_secret = false;
+  bool has_file_secret = false;  // The masters store and collect its values.
   bool has_upload = false;
   bool upload_is_writable = false;
   bool is_built = false;   // The masters store its image.

@@ -140,6 +140,9 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
   add({"steps-skip-away", Kind::kOption, skip->Below(5), 0, 4});
   add({"steps-lose-subscription", Kind::kOption,
        random.Split("lost subscription")->Below(4) / 3, 0, 1});
+  // Few runs have these, because their names take a slow hash.
+  add({"steps-file-secrets", Kind::kOption,
+       random.Split("file secrets")->Below(6) / 5, 0, 1});
   add({"steps-freeze", Kind::kOption, 1, 0, 1});
   add({"steps-ports", Kind::kOption, 1, 0, 1});
   add({"steps-projects", Kind::kOption, 1 + random.Below(4) / 3, 1, 2});

@@ -96,6 +96,20 @@ bool DeleteSecret(Model& m) {
 
 }  // namespace
 
+// A rollback shows whether the earlier versions still have their values.
+void CheckFileSecrets(Model& m) {
+  if (m.Knob("steps-file-secrets") == 0) return;
+  m.checks.Await("no secret of a service is collected", kPeriod, [&] {
+    const std::string stored = json::ToText(m.AskMaster("/secrets"));
+    const json::Value apps = m.Ask("/v2/apps");
+    for (const json::Value& app : apps["apps"].items()) {
+      const std::string name(app["secrets"]["secret1"]["source"].AsString());
+      if (!absl::StrContains(stored, name)) return name;
+    }
+    return std::string();
+  });
+}
+
 std::vector<Step> SecretSteps() {
   return {{"step-set-secret", 3, ReplaceSecret},
           {"step-delete-secret", 1, DeleteSecret}};

@@ -98,7 +98,10 @@ void Flatten(const json::Value& value, const std::string& path,
       Flatten(member, absl::StrCat(path, ".", key), skipped, values);
   }
   for (const json::Value& item : value.items()) {
-    if (IsEndedTask(item)) continue;
+    // CheckFileSecrets judges which of the automatic secrets may go.
+    if (IsEndedTask(item) ||
+        (item["automatic"].AsBool() && item["updater"].is_string()))
+      continue;
     std::string ids;
     for (const char* key : kIdKeys) {
       if (item[key].is_string())
