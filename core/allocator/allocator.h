@@ -144,6 +144,8 @@ class Allocator {
 
   // Returns the total number of offer filters.
   size_t refusals() const { return filters_; }
+  // When Run next has a filter to drop. Requires refusals() > 0.
+  io::Instant next_filter_end() const { return ends_.begin()->first; }
   // Counts the offer filters of each role that has a demand or a filter.
   std::map<std::string, size_t> FiltersByRole() const;
   [[deprecated]] std::map<std::string, size_t> RefusalsByRole() const {

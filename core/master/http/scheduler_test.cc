@@ -639,6 +639,30 @@ TEST_F(SchedulerTest, SuppressedRolesGetNothing) {
   EXPECT_TRUE(framework.TakeOffers().empty());
 }
 
+TEST_F(SchedulerTest, WithoutDemandOnlyTheEndOfAFilterCausesAnAllocation) {
+  TestFramework framework(master_);
+  framework.Subscribe();
+  TestAgent agent(master_, "10.0.0.2");
+  agent.Register("cpus:2");
+  Call decline;
+  decline.set_type(Call::DECLINE);
+  *decline.mutable_decline()->add_offer_ids() =
+      framework.TakeOffers().at(0).id();
+  framework.Send(decline);
+  Call call;
+  call.set_type(Call::SUPPRESS);
+  framework.Send(call);
+  master_.Run(seconds(2));
+  const auto& runs =
+      master_.context().metrics.AddCounter("allocator/mesos/allocation_runs");
+  const auto before = runs.value();
+  master_.Run(seconds(10));
+  EXPECT_EQ(runs.value() - before, 1);
+  call.set_type(Call::REVIVE);
+  framework.Send(call);
+  EXPECT_EQ(framework.TakeOffers().size(), 1);
+}
+
 TEST_F(SchedulerTest, OffersTimeOutWhenAskedTo) {
   Harness master({.offer_timeout = seconds(30)});
   TestFramework framework(master);

@@ -189,7 +189,13 @@ void Offers::Run() {
   }
   context_.metrics.AddTimer(kRunTime).Record(
       ToMilliseconds(context_.clock().Now() - start));
-  RunWithin(context_.options.allocation_interval);
+  // A new demand calls Poke, so without one only filters need another run.
+  const io::Duration interval = context_.options.allocation_interval;
+  if (!demands.empty() || pauses_quota_roles_) {
+    RunWithin(interval);
+  } else if (allocator_->refusals() > 0) {
+    RunWithin(std::max(interval, allocator_->next_filter_end() - start));
+  }
 }
 
 void Offers::Send(Framework& framework,
