@@ -22,6 +22,22 @@ constexpr int kUrgentSilenceMilliseconds = 3'000;
 // This much may close the peer's window before the next check.
 constexpr size_t kSmallWindowBytes = 32 << 10;
 constexpr io::Duration kPeerCheckInterval = std::chrono::seconds(5);
+constexpr io::Duration kRelaxedPeerCheckInterval = 4 * kPeerCheckInterval;
+
+// The longer interval applies if the silence cannot reach its limit within it.
+io::Duration PeerCheckInterval(int fd) {
+  tcp_info info = {};
+  socklen_t size = sizeof(info);
+  // CheckPeer reports the error.
+  if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) != 0)
+    return kPeerCheckInterval;
+  const std::chrono::milliseconds silence(
+      std::min(info.tcpi_last_ack_recv, info.tcpi_last_data_recv));
+  return silence + kRelaxedPeerCheckInterval <
+                 std::chrono::milliseconds(kSilentPeerMilliseconds)
+             ? kRelaxedPeerCheckInterval
+             : kPeerCheckInterval;
+}
 
 // A peer that only does not read still answers the probes of its closed window,
 // although these can be two minutes apart.
@@ -130,10 +146,11 @@ void TcpConnection::ScheduleFlush() {
 
 void TcpConnection::SchedulePeerCheck() {
   if (std::exchange(peer_check_scheduled_, true)) return;
+  const io::Duration interval = PeerCheckInterval(fd_.get());
   // All connections share the instants, and so one wake-up.
-  peer_check_ = loop_->RunAfter(
-      kPeerCheckInterval - loop_->Now().time_since_epoch() % kPeerCheckInterval,
-      [this] { CheckPeer(); });
+  peer_check_ =
+      loop_->RunAfter(interval - loop_->Now().time_since_epoch() % interval,
+                      [this] { CheckPeer(); });
 }
 
 // TCP_USER_TIMEOUT also ends the connection to a live peer that does not read.

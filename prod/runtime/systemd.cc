@@ -62,7 +62,11 @@ void SystemdNotifier::Stopping() { Send("STOPPING=1"); }
 
 void SystemdNotifier::Feed() {
   const bool sent = Send("WATCHDOG=1");
-  timer_ = loop_->RunAfter(sent ? interval_ : std::min(interval_, kRetryDelay),
+  // All daemons and their checks of connections share these instants, so that
+  // the host wakes once for them.
+  const io::Duration delay =
+      interval_ - loop_->Now().time_since_epoch() % interval_;
+  timer_ = loop_->RunAfter(sent ? delay : std::min(interval_, kRetryDelay),
                            [this] { Feed(); });
 }
 
