@@ -17,8 +17,10 @@ struct ListedProblem {
   int64_t since = 0;
   std::string summary;
   std::string remedy;
+  std::string kind = {};
 
   void Read(const Field& in) {
+    in.Optional("kind", kind);
     in.Required("subject", subject);
     in.Required("severity", severity);
     in.Required("since", since);

@@ -9,6 +9,7 @@
 #include "core/haproxy/lint.h"
 #include "core/http/message.h"
 #include "core/json/writer.h"
+#include "core/monitoring/certificate_expiry.h"
 
 namespace quorate::haproxy {
 namespace {
@@ -134,6 +135,12 @@ void Reporter::Send() {
   json::JsonWriter out(&report);
   out.StartObject().Key("problems").Raw(*body_);
   if (!former_name_.empty()) out.Key("formerName").String(former_name_);
+  const io::WallTime now = clock_.WallNow();
+  for (const io::CertificateExpiry& each : certificates) {
+    if (each.time - now > monitoring::NoticeOf(each)) continue;
+    out.Key("expiry").String(monitoring::ExpiryWarning(each, now).value_or(""));
+    break;
+  }
   if (down_) out.Key("down").Bool(true);
   if (!dropped_.empty()) {
     out.Key("dropped").StartArray();

@@ -14,11 +14,13 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "core/haproxy/problems.h"
 #include "core/haproxy/service.h"
 #include "core/haproxy/watcher.h"
 #include "io/clock.h"
+#include "io/transport/transport.h"
 
 namespace quorate::haproxy {
 
@@ -66,6 +68,9 @@ class Reporter {
   // Tells Marathon not to miss the name that this balancer had before, if any.
   // Calls `on_told` when the first report has been accepted.
   void SetFormerName(std::string name, std::function<void()> on_told);
+
+  // Those of --ssl_certs. The first that is near its end is reported.
+  std::vector<io::CertificateExpiry> certificates;
 
  private:
   void SendSoon(io::Duration delay = kDelay);

@@ -273,6 +273,7 @@ struct MasterComponents {
     AddQuorumProblems(context, Report(leadership), out);
     AddCertificateProblems(context, authority, out);
     AddNetworkProblems(network.ReportJson(), out);
+    AddTokenProblems(context, out);
     AddKeyProblems(context, out);
     images.AddProblems(out);
     account_routes->older_daemons().AddProblems(out);

@@ -1,13 +1,24 @@
 #include "core/monitoring/certificate_expiry.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 
 namespace quorate::monitoring {
 
+io::Duration NoticeOf(const io::CertificateExpiry& expiry) {
+  // `mesos security` dates its certificates back to the year 2000.
+  const bool has_age = expiry.begin > io::WallTime(std::chrono::years(31)) &&
+                       expiry.begin < expiry.time;
+  return has_age ? (expiry.time - expiry.begin) / 5 : kExpiryNotice;
+}
+
 std::optional<std::string> ExpiryWarning(
     const std::optional<io::CertificateExpiry>& expiry, io::WallTime now) {
-  if (!expiry || expiry->time - now > kExpiryNotice) return std::nullopt;
+  if (!expiry ||
+      expiry->time - now > std::max(kExpiryNotice, NoticeOf(*expiry)))
+    return std::nullopt;
   const std::string date = absl::FormatTime(
       "%Y-%m-%d %H:%M:%S UTC",
       absl::FromUnixNanos(expiry->time.time_since_epoch().count()),

@@ -19,7 +19,10 @@ inline constexpr io::Duration kExpiryNotice = std::chrono::days(30);
 inline constexpr absl::string_view kExpiryRemedy =
     "replace the file, which is read again without a restart";
 
-// Says when the certificate ends, if that is within kExpiryNotice or past.
+// A fifth of the certificate's life, or kExpiryNotice if its age is unknown.
+io::Duration NoticeOf(const io::CertificateExpiry& expiry);
+
+// Says when the certificate ends, if that is within either notice or past.
 std::optional<std::string> ExpiryWarning(
     const std::optional<io::CertificateExpiry>& expiry, io::WallTime now);
 

@@ -56,6 +56,7 @@ inline const ConnectionSecurity& SecurityOf(const Connection& connection) {
 struct CertificateExpiry {
   WallTime time;
   std::string certificate;  // For messages: "the certificate CN=a in FILE".
+  WallTime begin = {};
 };
 
 class SecureNetwork : public Network {

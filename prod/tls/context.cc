@@ -170,13 +170,13 @@ absl::Status LoadAuthorities(const TlsOptions& options, SSL_CTX* context) {
              : BadFile("a directory of authorities", options.ca_dir);
 }
 
-io::WallTime EndOf(const X509* certificate) {
+io::WallTime CertificateTime(const ASN1_TIME* time) {
   // WallTime ends in 2262, and 9999 is the usual year for "never".
   constexpr time_t kLatest = 9'000'000'000;
-  std::tm end = {};
-  ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end);
+  std::tm parts = {};
+  ASN1_TIME_to_tm(time, &parts);
   return io::WallTime(
-      std::chrono::seconds(std::clamp<time_t>(timegm(&end), 0, kLatest)));
+      std::chrono::seconds(std::clamp<time_t>(timegm(&parts), 0, kLatest)));
 }
 
 // Follows the chain up to the authority, as a peer with the same authorities
@@ -186,9 +186,11 @@ std::optional<io::CertificateExpiry> FindFirstExpiry(const TlsOptions& options,
   X509* const own = SSL_CTX_get0_certificate(context);
   if (own == nullptr) return std::nullopt;
   io::CertificateExpiry first{
-      EndOf(own), absl::StrCat("the TLS certificate ", options.keystore.empty()
-                                                           ? options.cert_file
-                                                           : options.keystore)};
+      CertificateTime(X509_get0_notAfter(own)),
+      absl::StrCat("the TLS certificate ", options.keystore.empty()
+                                               ? options.cert_file
+                                               : options.keystore),
+      CertificateTime(X509_get0_notBefore(own))};
   STACK_OF(X509)* intermediates = nullptr;
   SSL_CTX_get0_chain_certs(context, &intermediates);
   const std::unique_ptr<X509_STORE_CTX, OpenSslDeleter<X509_STORE_CTX_free>>
@@ -200,9 +202,12 @@ std::optional<io::CertificateExpiry> FindFirstExpiry(const TlsOptions& options,
     STACK_OF(X509)* const chain = X509_STORE_CTX_get0_chain(verifier.get());
     for (int i = 1; i < sk_X509_num(chain); ++i) {
       const X509* const issuer = sk_X509_value(chain, i);
-      if (EndOf(issuer) >= first.time) continue;
-      first = {EndOf(issuer), absl::StrCat("the certificate of the authority ",
-                                           SubjectOf(issuer))};
+      const io::WallTime end = CertificateTime(X509_get0_notAfter(issuer));
+      if (end >= first.time) continue;
+      first = {
+          end,
+          absl::StrCat("the certificate of the authority ", SubjectOf(issuer)),
+          CertificateTime(X509_get0_notBefore(issuer))};
     }
   }
   ERR_clear_error();

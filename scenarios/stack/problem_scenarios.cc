@@ -180,6 +180,19 @@ SCENARIO(Problems, ASilentBalancerIsMissedUntilItIsForgotten) {
       90s);
 }
 
+SCENARIO(Problems, ACertificateIsListedInItsLastFifth) {
+  WatchedSite site(world);
+  REQUIRE_NOW(!site.product.balancers.empty());
+  sim::HaproxyNode& balancer = *site.product.balancers.front();
+  balancer.certificate_life = 5min;
+  balancer.Kill();
+  balancer.Restart();
+  world.RunFor(230s);
+  EXPECT_NOW(!site.webhook.Fires("certificate_expiring"));
+  EXPECT_SOON(site.webhook.Fires("certificate_expiring"), 70s);
+  EXPECT_NOW(site.Answers("status", 0, "/site.pem"));
+}
+
 SCENARIO(Problems, ASilentNameServerIsMissedUntilItIsForgotten) {
   WatchedSite site(world);
   world.RunFor(10s);

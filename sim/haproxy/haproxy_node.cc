@@ -102,6 +102,10 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
         probed_(node, clock_),
         prober_(clock_, probed_, reporter_) {
     node.bridge_ = self_;
+    if (node.certificate_life > io::Duration())
+      reporter_.certificates.push_back(
+          {clock_.WallNow() + node.certificate_life, "/site.pem",
+           clock_.WallNow()});
     updater_.RestoreHolders(node.saved_);
     updater_.on_problems = [this](const auto&, const auto& problems) {
       reporter_.Update(watcher_.services(), problems, updater_.causes());

@@ -42,6 +42,8 @@ class HaproxyNode final : public Node {
   std::string authorization;
   // If set, public certificates are fetched and served from the next start on.
   std::shared_ptr<HttpsModel> https;
+  // If set, each start gets a new certificate in --ssl_certs with this life.
+  io::Duration certificate_life{};
   // How likely a reload or a list of commands fails, before, while or after it
   // takes effect.
   double failure_chance = 0;

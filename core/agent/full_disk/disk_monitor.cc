@@ -40,8 +40,10 @@ wire::HostCondition DiskMonitor::Condition() const {
   wire::HostCondition condition;
   condition.set_wall_time_ns(
       nanoseconds(context_.environment.clock().WallNow()));
-  if (const auto expiry = io::FirstExpiryOf(context_.environment.network()))
+  if (const auto expiry = io::FirstExpiryOf(context_.environment.network())) {
     condition.set_certificate_end_ns(nanoseconds(expiry->time));
+    condition.set_certificate_begin_ns(nanoseconds(expiry->begin));
+  }
   for (const DiskSupply* supply : {&space_.inodes, &space_.bytes}) {
     if (supply->ShareUsed() >= kFillingShare && supply->free < kAmpleBytes)
       condition.set_filling_disk(

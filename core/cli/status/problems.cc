@@ -34,7 +34,10 @@ ProblemSummary SummarizeProblems(
   for (const client::ListedProblem& each : list->problems) {
     const bool of_user =
         each.subject.starts_with("app:") || each.subject.starts_with("job:");
-    if (!of_user) summary.health = Health::kDegraded;
+    // A notice can last for months, and must not hold up an upgrade.
+    const bool is_notice =
+        each.kind == "certificate_expiring" || each.kind == "token_expiring";
+    if (!of_user && !is_notice) summary.health = Health::kDegraded;
     has_failed_app |= of_user && apps_count && each.severity == "critical";
     if (summary.lines.size() > kMaxShown) continue;
     const std::string text =

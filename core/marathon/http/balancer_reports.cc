@@ -110,6 +110,8 @@ absl::Status BalancerReports::Put(const std::string& name,
   seen.floating = Abbreviate(seen.floating, kMaxMessageBytes);
   if (!seen.address.empty() && !http::IsIpv4Address(seen.address))
     return InvalidField("/address", "must be an IPv4 address");
+  Field(body, malformed)["expiry"].Read(seen.expiry);
+  seen.expiry = Abbreviate(seen.expiry, kMaxMessageBytes);
   std::string former;
   Field(body, malformed)["formerName"].Read(former);
   RETURN_IF_ERROR(malformed.ToStatus("Invalid JSON"));
@@ -194,7 +196,7 @@ std::vector<BalancerReports::Balancer> BalancerReports::List() const {
     list.push_back(
         {name, clock_.Now() - seen.time,
          report == reports_.end() ? 0 : report->second.messages.size(),
-         seen.address, seen.floating});
+         seen.address, seen.floating, seen.expiry});
   }
   return list;
 }

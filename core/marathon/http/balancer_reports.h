@@ -78,6 +78,7 @@ class BalancerReports {
     size_t problems = 0;
     std::string address = {};  // See client::Balancer for these two.
     std::string floating = {};
+    std::string expiry = {};  // A sentence about a certificate that ends soon.
   };
   // All that are not retired or awaited, by name.
   std::vector<Balancer> List() const;
@@ -103,6 +104,7 @@ class BalancerReports {
     std::string floating = {};
     bool inherited = false;  // `time` is that of this leader's election.
     std::string host = {};   // The last `address`, which is stored.
+    std::string expiry = {};
   };
 
   absl::Status CheckRoom(const std::string& name, size_t bytes) const;

@@ -298,6 +298,14 @@ problems::Problem SilentBalancer(const std::string& name,
 
 void AddBalancerProblems(const Call& call, problems::Findings& out) {
   for (const BalancerReports::Balancer& each : call.balancers.List()) {
+    if (!each.expiry.empty())
+      out.problems.push_back(
+          {.kind = "certificate_expiring",
+           .subject = "cluster",
+           .summary = "on the load balancer " + each.name + ", " + each.expiry,
+           .remedy = "replace the file, and reload marathon-haproxy there",
+           .part = each.name,
+           .reporter = "balancer:" + each.name});
     if (each.silence < BalancerReports::kLifetime) continue;
     out.problems.push_back(SilentBalancer(each.name, each.address));
     out.silent.insert("balancer:" + each.name);

@@ -13,6 +13,10 @@
 
 namespace quorate::master {
 
+// The description with which every release of the command asks for a profile's
+// token.
+inline constexpr char kPlainLogin[] = "mesos login";
+
 // Refuses an anonymous request, even where the master's flags allow those.
 auth::Refusal RequireLogin(const http::Request& request);
 

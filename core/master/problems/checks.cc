@@ -11,13 +11,17 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "core/json/value.h"
+#include "core/master/auth/protected_changes.h"
 #include "core/master/hosts/host_authority.h"
 #include "core/master/hosts/host_records.h"
 #include "core/master/problems/cluster_backups.h"
+#include "core/master/state/events.h"
+#include "core/monitoring/certificate_expiry.h"
 #include "core/problems/remedies.h"
 #include "core/problems/report.h"
 #include "core/problems/tracker.h"
 #include "core/registry/records.h"
+#include "core/wire/followers.h"
 
 namespace quorate::master {
 namespace {
@@ -247,18 +251,20 @@ void AddHostProblems(Context& context,
 
 void AddCertificateProblems(Context& context, const HostAuthority& authority,
                             ProblemList& out) {
-  // A host that has joined renews its certificate long before this.
-  const io::Duration notice =
-      authority.enabled()
-          ? std::min(kCertificateNotice, authority.shared().lifetime / 10)
-          : kCertificateNotice;
-  const auto check = [&](const std::string& host, io::WallTime end) {
+  const auto check = [&](const std::string& host,
+                         const io::CertificateExpiry& expiry) {
+    // A host that has joined renews its certificate long before this.
+    const io::Duration notice =
+        authority.enabled()
+            ? std::min(kCertificateNotice, authority.shared().lifetime / 10)
+            : monitoring::NoticeOf(expiry);
     const io::Duration left =
-        std::max(end, io::WallTime()) - context.clock().WallNow();
+        std::max(expiry.time, io::WallTime()) - context.clock().WallNow();
     if (left > notice) return;
     const std::string name = HostNameAt(context.registry->state(), host);
     out.push_back(AboutHost(
-        "host_certificate", name,
+        left > kCertificateNotice ? "certificate_expiring" : "host_certificate",
+        name,
         absl::StrCat("the TLS certificate of ", name,
                      left > io::Duration() ? " expires in " + Roughly(left)
                                            : " has expired"),
@@ -266,11 +272,35 @@ void AddCertificateProblems(Context& context, const HostAuthority& authority,
                             : "replace the file"));
   };
   if (const auto own = io::FirstExpiryOf(context.environment.network()))
-    check(context.info.hostname(), own->time);
+    check(context.info.hostname(), *own);
   for (const auto& [id, agent] : context.cluster.agents()) {
     if (!agent->condition.has_certificate_end_ns()) continue;
-    check(agent->info.hostname(),
-          io::WallTime(io::Duration(agent->condition.certificate_end_ns())));
+    check(
+        agent->info.hostname(),
+        {io::WallTime(io::Duration(agent->condition.certificate_end_ns())), "",
+         io::WallTime(io::Duration(agent->condition.certificate_begin_ns()))});
+  }
+}
+
+// A person's login, a follower's token and a short one are meant to lapse.
+void AddTokenProblems(Context& context, ProblemList& out) {
+  for (const auto& [id, token] : context.registry->state().tokens()) {
+    const io::WallTime end = ToWallTime(token.expires());
+    const io::Duration life = end - ToWallTime(token.created());
+    const io::Duration left = end - context.clock().WallNow();
+    if (left > life / 5 || left <= io::Duration() ||
+        life <= std::chrono::weeks(1) || token.description() == kPlainLogin ||
+        token.principal().starts_with(wire::kFollowerPrefix))
+      continue;
+    out.push_back(
+        {.kind = "token_expiring",
+         .subject = "cluster",
+         .summary = absl::StrCat("the token '", token.description(), "' of ",
+                                 token.principal(), " expires at ",
+                                 TimeText(token.expires())),
+         .remedy = "replace it wherever it is used, and then run " +
+                   problems::Advice(problems::Remedy::kRevokeToken, id),
+         .part = id});
   }
 }
 

@@ -27,6 +27,7 @@ void AddHostProblems(Context& context,
                      ProblemList& out);
 void AddCertificateProblems(Context& context, const HostAuthority& authority,
                             ProblemList& out);
+void AddTokenProblems(Context& context, ProblemList& out);
 void AddQuorumProblems(Context& context, const QuorumReport& report,
                        ProblemList& out);
 // `report` is the answer to GET /network.

@@ -22,10 +22,6 @@ using http::Responder;
 using http::Response;
 using registry::Registry;
 
-// The description with which every release of the command asks for a profile's
-// token.
-constexpr char kPlainLogin[] = "mesos login";
-
 bool MayManage(const Request& request, const std::string& principal) {
   return request.principal == principal ||
          (request.approver != nullptr &&

@@ -37,6 +37,7 @@
 #include "prod/environment.h"
 #include "prod/program.h"
 #include "prod/runtime/systemd.h"
+#include "prod/security/certificates.h"
 
 namespace quorate::prod {
 namespace {
@@ -236,6 +237,15 @@ struct Lifecycle {
                 const HaproxyFlags& values, haproxy::Watcher& watcher) {
     reporter.emplace(loop, watcher, values.name());
     ReportRenaming(environment.disk(), values, *reporter);
+    const haproxy::Settings settings = values.settings();
+    for (const std::string& path : settings.certificates) {
+      const auto pem = environment.disk().ReadFile(path);
+      const auto life = pem.ok() ? OpenSslPki().ValidityOf(*pem) : pem.status();
+      LOG_IF(WARNING, !life.ok())
+          << "cannot tell when " << path << " expires: " << life.status();
+      if (life.ok())
+        reporter->certificates.push_back({life->end, path, life->begin});
+    }
     prober.emplace(loop, probe_network.emplace(&loop), *reporter);
     // Before the first services are loaded, an empty HAProxy is not fit.
     health.emplace(&loop, *process, [this, &watcher] {

@@ -6,6 +6,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/auth/access_token.h"
+#include "core/auth/secret.h"
 #include "core/master/state/cluster.h"
 #include "sim/stack/model/phases.h"
 #include "sim/stack/model/reports.h"
@@ -119,6 +121,14 @@ void SkipDays(Model& m) {
   Checkpoint(m);
   CheckNoticeOfToken(m, ending, true);
   CheckNoticeOfToken(m, lasting, false);
+  m.checks.Await("only a long token that ends is a problem", kPeriod, [&] {
+    const std::string list =
+        json::ToText(m.AskMaster("/ui/problems?fresh=true"));
+    const auto has = [&](const std::string& token) {
+      return absl::StrContains(list, auth::TokenIdOf(auth::Sha256(token)));
+    };
+    return has(ending) == (days >= 6) && !has(lasting) ? "" : list;
+  });
 }
 
 }  // namespace quorate::sim::stack::model
