@@ -10,7 +10,8 @@ namespace {
 
 // Without so-reuseport, another Unbound cannot take a share of the queries.
 // Without the validator there is no trust anchor to keep current. The address
-// of a UNIX socket is short, so it goes through /proc.
+// of a UNIX socket is short, so it goes through /proc. Unbound forwards at most
+// 1,024 queries at once, so more outgoing ports would only take memory.
 constexpr char kFixedConfig[] =
     R"(# Written by marathon-dns, which overwrites any change.
 
@@ -28,6 +29,7 @@ server:
   log-time-ascii: yes
   so-reuseport: no
   do-ip6: no
+  outgoing-range: 1024
   module-config: "iterator"
   do-not-query-localhost: no
   infra-keep-probing: yes
