@@ -20,7 +20,7 @@ import uuid
 from collections.abc import Callable
 from typing import Any
 
-from bench.docker import growth, systems
+from bench.docker import growth, systems, wakeups
 from bench.figures import Rows, by_turns, markdown
 from prod.e2e.formats import released
 from prod.e2e.harness import hosts
@@ -235,6 +235,8 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--growth", type=int, nargs="+", metavar="COUNT",
                         help="instead measures Quorate's memory and disk "
                              "after so many deployments and job runs")
+    parser.add_argument("--wakeups", action="store_true",
+                        help="instead measures each program of an empty host")
     return parser.parse_args()
 
 
@@ -274,6 +276,9 @@ def boot_peer(site: founded.Site, release: str | None,
 
 def main() -> None:
     flags = parse()
+    if flags.wakeups:
+        wakeups.measure(flags.seconds)
+        return
     if flags.growth:
         growth.measure(sorted(flags.growth))
         return
