@@ -49,19 +49,10 @@ END
   done
 }
 
-# Changed settings stay.
-apt_install() {
-  DEBIAN_FRONTEND=noninteractive apt-get -q install -y \
-    -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confold "$@"
-}
-
-# Images and networks need the recommended packages. But wireguard-tools in turn
-# recommends a kernel, which apt would install in a system container.
+# Images and networks need the recommended packages. Changed settings stay.
 install_packages() {
-  if apt-get -s install --install-recommends "$@" | grep -q '^Inst wireguard-tools '; then
-    apt_install --no-install-recommends --mark-auto wireguard-tools
-  fi
-  apt_install --install-recommends "$@"
+  DEBIAN_FRONTEND=noninteractive apt-get -q install -y --install-recommends \
+    -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confold "$@"
 }
 
 main() {

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -106,24 +107,21 @@ class ReleaseTest(unittest.TestCase):
         self.assertIn("git status", check(self.key).stderr)
 
 
-class InstallerTest(unittest.TestCase):
-    def installed(self, planned):
-        """The calls of an apt that plans to install this package."""
-        script = pathlib.Path("prod/deb/install_from_repository.sh").read_text()
-        stub = pathlib.Path(
-            self.enterContext(tempfile.TemporaryDirectory()), "apt-get")
-        stub.write_text(f'#!/bin/sh\n[ $1 = -s ] && echo "Inst {planned} (1)" '
-                        '|| echo "${*##*confold}"\n')
-        stub.chmod(0o755)
-        printed = run(
-            "sh", input=script.replace('main "$@"', "install_packages quorate"),
-            env={"PATH": f"{stub.parent}:{os.defpath}"}, check=True).stdout
-        return printed.strip().split("\n ")
-
+class RecommendationsTest(unittest.TestCase):
     def test_wireguards_tools_bring_no_kernel(self):
-        self.assertEqual(
-            self.installed("wireguard-tools"),
-            ["--no-install-recommends --mark-auto wireguard-tools",
-             "--install-recommends quorate"])
-        self.assertEqual(self.installed("runc"),
-                         ["--install-recommends quorate"])
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        control = pathlib.Path("prod/deb/debian/control").read_text()
+        ours = re.findall(r"^(?:Recommends|Provides): .*\n",
+                          control.split("\n\n")[1], re.M)
+        packages = [
+            testing.stand_in_package(root, name, "1", fields=fields)
+            for name, fields in (
+                ("quorate", "".join(ours)),
+                ("kernel", "Provides: wireguard-modules\n"),
+                ("wireguard-tools", "Recommends: wireguard-modules | "
+                 "wireguard-dkms (>= 0.0.20191219)\n"))]
+        plan = run("apt-get", "-s", "install", "--install-recommends",
+                   "quorate", f"-oDir={root}", "-oDir::State::status=/dev/null",
+                   *(f"--with-source={each}" for each in packages))
+        self.assertCountEqual(re.findall(r"^Inst (\S+)", plan.stdout, re.M),
+                              ["quorate", "wireguard-tools"], plan.stderr)
