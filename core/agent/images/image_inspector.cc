@@ -1,6 +1,7 @@
 #include "core/agent/images/image_inspector.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -61,6 +62,10 @@ ImageFacts ImageInspector::Inspect(const std::string& id,
   });
   Request(lookup, ImageDocument::kManifest);
   return lookup.facts;
+}
+
+void ImageInspector::Await(const std::string& id, OnFacts on_end) {
+  if (lookups_.contains(id)) lookups_.at(id).on_end = std::move(on_end);
 }
 
 void ImageInspector::CheckLogin(Lookup& lookup, const std::string& logins) {
@@ -218,6 +223,7 @@ void ImageInspector::Finish(Lookup& lookup, ImageFacts::State state,
   if (!message.empty())
     lookup.facts.set_message(
         std::string(message.substr(0, kMaxLookupMessageBytes)));
+  if (lookup.on_end) lookup.on_end(lookup.facts);
   lookup.request.reset();
   lookup.retry.Cancel();
   lookup.timer = clock_.RunAfter(

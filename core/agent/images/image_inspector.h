@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -34,6 +35,9 @@ class ImageInspector {
   // and FOUND means that its registry accepts it.
   volumes::ImageFacts Inspect(const std::string& id,
                               const volumes::Question::Image& image);
+  // Sets what is called when the lookup `id` ends, if that is still running.
+  using OnFacts = std::function<void(const volumes::ImageFacts&)>;
+  void Await(const std::string& id, OnFacts on_end);
 
  private:
   struct Lookup {
@@ -47,6 +51,7 @@ class ImageInspector {
     ImageRights rights = {};
     Attempts attempts{3};  // A user waits, so this is fewer than for a pull.
     io::Timer retry = {};
+    OnFacts on_end = {};
   };
 
   void CheckLogin(Lookup& lookup, const std::string& logins);

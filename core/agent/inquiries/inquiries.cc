@@ -110,14 +110,20 @@ Answer::PathState StateOfPath(io::Disk& disk, const std::string& path) {
                                       : Answer::FILLED;
 }
 
-Answer InspectImage(LaunchStep* images, const std::string& framework_id,
-                    const volumes::Question& question) {
-  Answer answer;
-  if (images != nullptr && images->image_inspector() != nullptr) {
-    *answer.mutable_image() = images->image_inspector()->Inspect(
-        framework_id + "/" + question.id(), question.inspect());
-  }
-  return answer;
+// A pending lookup gets a second answer when it ends.
+void InspectImage(LaunchStep* images, const std::string& framework_id,
+                  const volumes::Question& question,
+                  const std::function<void(Answer)>& reply) {
+  if (images == nullptr || images->image_inspector() == nullptr)
+    return reply(Answer());
+  const auto send = [reply](const volumes::ImageFacts& facts) {
+    Answer answer;
+    *answer.mutable_image() = facts;
+    reply(std::move(answer));
+  };
+  const std::string id = framework_id + "/" + question.id();
+  send(images->image_inspector()->Inspect(id, question.inspect()));
+  images->image_inspector()->Await(id, send);
 }
 
 }  // namespace
@@ -143,7 +149,7 @@ bool Inquiries::OnMessage(const wire::FrameworkMessage& message) {
   } else if (!question.host_paths().empty()) {
     ExaminePaths(question, reply);
   } else if (question.has_inspect()) {
-    reply(InspectImage(context_.images, framework_id, question));
+    InspectImage(context_.images, framework_id, question, reply);
   } else if (!question.images().empty()) {
     reply(Pull(framework_id, question));
   } else if (question.has_sockets_of()) {

@@ -73,9 +73,15 @@ std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
   while (!open.empty()) {
     json::Value::Array apps;
     for (const auto& [name, app] : open) apps.push_back(app);
+    const io::Instant asked = session.clock().Now();
+    const io::Duration interval = std::clamp<io::Duration>(
+        (asked - began) / 3, std::chrono::milliseconds(100),
+        std::chrono::seconds(1));
     const auto answer = session.AskMarathon<LookupResults>(
         {.method = "POST",
-         .target = target,
+         .target = absl::StrCat(
+             target, "&waitMs=",
+             std::chrono::ceil<std::chrono::milliseconds>(interval).count()),
          .body = absl::StrCat(R"({"services":)",
                               json::ToText(json::Value(apps)), "}")});
     const io::Duration waited = session.clock().Now() - began;
@@ -97,8 +103,9 @@ std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
           name);
     if (waited > std::chrono::seconds(5) && !std::exchange(has_said, true))
       session.Progress("the agents are looking up " + name);
-    session.Sleep(std::clamp<io::Duration>(
-        waited / 3, std::chrono::milliseconds(100), std::chrono::seconds(1)));
+    // Marathon does not wait if it cannot ask an agent, or is 3.3 or older.
+    session.Sleep(std::max(asked + interval - session.clock().Now(),
+                           io::Duration::zero()));
   }
   for (const auto& [name, app] : open) results.push_back({name, "unsupported"});
   return results;

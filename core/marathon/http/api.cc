@@ -9,16 +9,19 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/framework_host/framework_host.h"
 #include "core/framework_host/request_audit.h"
 #include "core/http/url.h"
+#include "core/marathon/engine/deployments/image_lookups.h"
 #include "core/marathon/engine/deployments/route_watch.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/engine/operations/evacuations.h"
 #include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/engine/volumes/path_lookups.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/event_stream.h"
@@ -37,6 +40,7 @@ namespace quorate::marathon {
 namespace {
 
 constexpr char kEventsPath[] = "/v2/events";
+constexpr io::Duration kMaxLookupHold = std::chrono::seconds(1);
 
 // Clients append absolute ids to a URL that ends in a slash.
 std::string CollapseSlashes(absl::string_view path) {
@@ -161,6 +165,11 @@ absl::Status AuthorizeDrain(const framework_host::FrameworkHost& host,
       "the same credentials, or use 'mesos drain'");
 }
 
+bool LookupAwaitsAgent(Engine& engine, const std::string& key) {
+  return engine.image_lookups().AwaitsAgent(key) ||
+         engine.path_lookups().AwaitsAgent(key);
+}
+
 }  // namespace
 
 Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
@@ -187,6 +196,8 @@ Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
                                                       "name-server:")) {
   engine_.AnswerMaster(problems::kChannel,
                        std::bind_front(&Api::ReportProblems, this));
+  engine_.image_lookups().on_answer =
+      engine_.path_lookups().on_answer = [this] { ReleaseLookups(); };
   engine_.evacuations().set_hooks(
       {.authorize = std::bind_front(AuthorizeDrain, std::cref(host_)),
        .retire_balancer = [this](const std::string& name) {
@@ -206,6 +217,8 @@ Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
 }
 
 Api::~Api() {
+  engine_.image_lookups().on_answer = engine_.path_lookups().on_answer =
+      nullptr;
   engine_.routes().set_list_balancers(nullptr);
   if (events_->subscribers() > 0) engine_.SetObserver(nullptr);
 }
@@ -221,6 +234,9 @@ void Api::Serve(http::Request request, http::Responder responder) {
       return;
     }
   }
+  if (path.starts_with("/v2/quorate/images/") ||
+      path.starts_with("/v2/quorate/host-paths/"))
+    return ServeLookup(request, path, std::move(responder));
   if (request.method != "POST" || !path.starts_with("/v2/quorate/rebalance"))
     return Answer(request, path, std::move(responder));
   // A rebalancing often follows right after the return of an agent.
@@ -229,6 +245,37 @@ void Api::Serve(http::Request request, http::Responder responder) {
        to = std::make_shared<http::Responder>(std::move(responder))] {
         Answer(request, path, std::move(*to));
       });
+}
+
+void Api::ServeLookup(const http::Request& request, const std::string& path,
+                      http::Responder responder) {
+  const Query query = Query::Parse(request.target).value_or(Query());
+  const std::string key = LookupKey(
+      FindRoute(request.method, path, engine_.state().catalog).id, query);
+  uint32_t wait_ms = 0;
+  // The handler checks the request and asks the agents. It may be repeated.
+  if (!absl::SimpleAtoi(query.Last("waitMs").value_or(""), &wait_ms) ||
+      Handle(request, path).status != 200 || !LookupAwaitsAgent(engine_, key))
+    return Answer(request, path, std::move(responder));
+  const auto held = held_lookups_.emplace(held_lookups_.end());
+  held->key = key;
+  held->answer = [this, held, request, path,
+                  to =
+                      std::make_shared<http::Responder>(std::move(responder))] {
+    Answer(request, path, std::move(*to));
+    held_lookups_.erase(held);
+  };
+  held->timer =
+      clock_.RunAfter(std::min<io::Duration>(std::chrono::milliseconds(wait_ms),
+                                             kMaxLookupHold),
+                      held->answer);
+}
+
+void Api::ReleaseLookups() {
+  for (HeldLookup& held : held_lookups_) {
+    if (!LookupAwaitsAgent(engine_, held.key))
+      held.timer = clock_.RunAfter(io::Duration::zero(), held.answer);
+  }
 }
 
 void Api::Answer(const http::Request& request, const std::string& path,

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -57,6 +58,17 @@ class Api {
   const Engine& engine() const { return engine_; }
 
  private:
+  struct HeldLookup {
+    std::string key;
+    std::function<void()> answer;
+    io::Timer timer;
+  };
+
+  // With the parameter waitMs, a lookup is answered when the agents have
+  // answered, or after that time.
+  void ServeLookup(const http::Request& request, const std::string& path,
+                   http::Responder responder);
+  void ReleaseLookups();
   void Answer(const http::Request& request, const std::string& path,
               http::Responder responder);
   http::Response Handle(const http::Request& request, const std::string& path);
@@ -72,6 +84,7 @@ class Api {
   const std::unique_ptr<BalancerReports> balancers_;
   const std::unique_ptr<BalancerReports> name_servers_;
   const io::Instant elected_at_ = clock_.Now();
+  std::list<HeldLookup> held_lookups_;
 };
 
 // The method and the pattern of each route of the leader, in the order of

@@ -72,6 +72,11 @@ absl::Status CheckChange(const Call& call, const Change& change);
 std::function<bool(const rights::Caller&)> AudienceFor(rights::Right right,
                                                        std::string id);
 
+// The engine's name for a lookup of images or host paths in `group`.
+inline std::string LookupKey(const std::string& group, const Query& query) {
+  return group + " " + query.Last("lookup").value_or("");
+}
+
 using Render = std::function<http::Response(const Submitted&)>;
 
 // {"version": ..., "deploymentId": ...}

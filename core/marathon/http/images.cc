@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/str_cat.h"
 #include "core/marathon/engine/deployments/image_lookups.h"
 #include "core/marathon/engine/volumes/path_lookups.h"
 #include "core/marathon/http/call.h"
@@ -51,10 +50,6 @@ std::vector<RunSpec> ReadImageUsers(const Call& call, Problems& problems) {
   return specs;
 }
 
-std::string LookupKey(const Call& call) {
-  return absl::StrCat(call.id, " ", call.query.Last("lookup").value_or(""));
-}
-
 void WriteImageFacts(const std::string& name, const volumes::ImageFacts& facts,
                      ObjectWriter& out) {
   using volumes::ImageFacts;
@@ -83,11 +78,11 @@ http::Response LookUpImages(const Call& call) {
   Problems problems;
   const std::vector<RunSpec> specs = ReadImageUsers(call, problems);
   if (!problems.empty()) return ErrorResponse(problems.ToStatus());
+  const std::string key = LookupKey(call.id, call.query);
   return ObjectResponse([&](ObjectWriter& out) {
     out.PutEach("results", specs, [&](const RunSpec& spec, ObjectWriter& item) {
       WriteImageFacts(spec.app()->container->image->name,
-                      call.engine.image_lookups().Poll(LookupKey(call), spec),
-                      item);
+                      call.engine.image_lookups().Poll(key, spec), item);
     });
   });
 }
@@ -104,17 +99,17 @@ http::Response LookUpHostPaths(const Call& call) {
         !allowed.ok())
       return ErrorResponse(allowed);
   }
+  const std::string key = LookupKey(call.id, call.query);
   return ObjectResponse([&](ObjectWriter& out) {
     out.PutEach("results", specs, [&](const RunSpec& spec, ObjectWriter& item) {
-      const auto holders =
-          call.engine.path_lookups().Poll(LookupKey(call), spec);
+      const auto holders = call.engine.path_lookups().Poll(key, spec);
       item.Put("name", spec.id);
       if (!holders) {
         item.Put("state", "pending");
       } else if (holders->ok()) {
         item.Put("state", "found").Put("agentIds", **holders);
-        item.PutIfSet("missing", call.engine.path_lookups().MissingEverywhere(
-                                     LookupKey(call), spec));
+        item.PutIfSet("missing",
+                      call.engine.path_lookups().MissingEverywhere(key, spec));
       } else {
         item.Put("state", "refused")
             .Put("message", holders->status().message());

@@ -112,6 +112,18 @@ void ImageLookups::Ask(const std::string& id, const RunSpec& spec,
                              question.SerializeAsString()));
 }
 
+bool ImageLookups::AwaitsAgent(const std::string& key) const {
+  const std::string prefix = absl::StrCat("image ", key, " ");
+  for (auto it = lookups_.lower_bound(prefix);
+       it != lookups_.end() && it->first.starts_with(prefix); ++it) {
+    const std::vector<Source>& sources = it->second.sources;
+    if (!sources.empty() &&
+        sources.front().facts.state() == ImageFacts::PENDING)
+      return true;
+  }
+  return false;
+}
+
 // An agent of 3.1 answers without facts, which reads as UNSUPPORTED.
 void ImageLookups::OnAnswer(const std::string& agent_id,
                             const volumes::Answer& answer) {
@@ -122,6 +134,7 @@ void ImageLookups::OnAnswer(const std::string& agent_id,
         source.facts.state() == ImageFacts::PENDING)
       source = {agent_id, context_.clock.Now(), answer.image()};
   }
+  if (on_answer) on_answer();
 }
 
 }  // namespace quorate::marathon

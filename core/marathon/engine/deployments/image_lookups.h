@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -37,6 +38,10 @@ class ImageLookups {
   volumes::ImageFacts Poll(const std::string& key, const RunSpec& spec);
   // Ignores an answer to any other question.
   void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
+  // Whether the lookup `key` lacks the result of an agent that is asked first.
+  bool AwaitsAgent(const std::string& key) const;
+
+  std::function<void()> on_answer;  // May be null.
 
  private:
   struct Source {

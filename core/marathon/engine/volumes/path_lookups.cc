@@ -95,6 +95,17 @@ PathLookups::Holders PathLookups::Decide(const Lookup& lookup) const {
   return best;
 }
 
+bool PathLookups::AwaitsAgent(const std::string& key) const {
+  const std::string prefix = absl::StrCat("paths ", key, " ");
+  for (auto it = lookups_.lower_bound(prefix);
+       it != lookups_.end() && it->first.starts_with(prefix); ++it) {
+    for (const auto& [agent_id, states] : it->second.states) {
+      if (!states) return true;
+    }
+  }
+  return false;
+}
+
 // An agent of 3.1 answers without states, and counts as having no path.
 void PathLookups::OnAnswer(const std::string& agent_id,
                            const volumes::Answer& answer) {
@@ -105,6 +116,7 @@ void PathLookups::OnAnswer(const std::string& agent_id,
   lookup.states[agent_id]
       .emplace(answer.host_paths().begin(), answer.host_paths().end())
       .resize(lookup.question.host_paths_size());
+  if (on_answer) on_answer();
 }
 
 }  // namespace quorate::marathon

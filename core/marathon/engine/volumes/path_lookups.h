@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -39,6 +40,10 @@ class PathLookups {
                                              const RunSpec& spec) const;
   // Ignores an answer to any other question.
   void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
+  // Whether the lookup `key` lacks the result of an agent.
+  bool AwaitsAgent(const std::string& key) const;
+
+  std::function<void()> on_answer;  // May be null.
 
  private:
   struct Lookup {
