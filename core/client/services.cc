@@ -7,6 +7,7 @@ void ServiceEndpoint::Read(const Field& in) {
   in.Required("port", port);
   in.Required("state", state);
   in.Optional("taskId", task_id);
+  in.Optional("restarting", restarting);
 }
 
 void ServicePort::Read(const Field& in) {

@@ -19,6 +19,7 @@ struct ServiceEndpoint {
   int64_t port = 0;
   std::string state;  // "serving", "starting", ...
   std::string task_id = {};
+  bool restarting = false;  // It may be tried while Marathon is away.
 
   void Read(const Field& in);
 };

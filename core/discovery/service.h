@@ -31,6 +31,8 @@ struct ServicePort {
   // The instances that should get traffic. Each has a valid IPv4 address.
   std::set<io::Endpoint> servers;
   std::optional<HealthCheck> check;
+  // These become servers if Marathon is not there to announce their return.
+  std::set<io::Endpoint> restarting = {};
   bool operator==(const ServicePort&) const = default;
 };
 

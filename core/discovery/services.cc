@@ -25,9 +25,9 @@ ServicePort ParsePort(const client::ServicePort& given) {
         state == "serving" ||
         (state == "unhealthy" && Mutated(Bug::kHaproxyKeepsUnhealthy));
     const io::Endpoint server{endpoint.ip, PortOf(endpoint.port)};
-    if (serves && IsIpv4Address(server.ip) && server.port != 0) {
-      port.servers.insert(server);
-    }
+    if (!IsIpv4Address(server.ip) || server.port == 0) continue;
+    if (serves) port.servers.insert(server);
+    if (endpoint.restarting) port.restarting.insert(server);
   }
   return port;
 }

@@ -34,6 +34,9 @@ constexpr char kServicesPath[] = "/v2/quorate/services";
 constexpr io::Duration kRestingProbeInterval = std::chrono::seconds(5);
 constexpr io::Duration kQuietBeforeRest = std::chrono::minutes(2);
 
+// A longer silence is more than a failover.
+constexpr io::Duration kSilenceOfOutage = std::chrono::seconds(15);
+
 // A longer query is replaced by a read of all services.
 constexpr size_t kMaxTargetBytes = 4000;
 constexpr size_t kMaxEventBytes = 1 << 20;
@@ -56,6 +59,18 @@ absl::Status StatusOf(const http::Response& response, bool is_old_cluster) {
   return absl::UnavailableError(
       absl::StrCat("it answered ", response.status, " ",
                    http::ReasonPhrase(response.status), remedy));
+}
+
+// Leaves it to HAProxy's own check to find out when the restarting instances
+// are back. Returns whether there were any.
+bool ServeRestarting(Service& service) {
+  bool found = false;
+  for (ServicePort& port : service.ports) {
+    found |= !port.restarting.empty();
+    port.servers.merge(std::exchange(port.restarting, {}));
+  }
+  for (Service& version : service.versions) found |= ServeRestarting(version);
+  return found;
 }
 
 }  // namespace
@@ -446,6 +461,7 @@ void Watcher::OnSilence() {
 
 void Watcher::OnAnswer(Session& session) {
   awaited_since_.reset();
+  answered_at_ = clock_.Now();
   answer_time_ = std::max(answer_time_ / 2, clock_.Now() - session.asked_at());
   patience_.Cancel();
   if (&session == rival_.get()) session_ = std::move(rival_);
@@ -457,6 +473,13 @@ void Watcher::OnFailure(Session& session, const absl::Status& status) {
   LOG_IF(WARNING, std::exchange(errors_[session.index()], status) != status)
       << "cannot follow Marathon at " << address.host << ":" << address.port
       << ", so its last known instances are served: " << status.message();
+  // The next session reads all services, which undoes this.
+  if (!following() && !options_.with_instances &&
+      clock_.Now() - answered_at_ >= kSilenceOfOutage) {
+    bool changed = false;
+    for (auto& [id, service] : services_) changed |= ServeRestarting(service);
+    if (changed) on_change_(services_);
+  }
   // An instance that fails at once is not slow, so the next rival need not
   // wait.
   if (!absl::IsDeadlineExceeded(status)) awaited_since_ = clock_.Now();

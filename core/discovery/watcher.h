@@ -137,6 +137,7 @@ class Watcher {
   std::set<std::string> serving_tasks_;
   ServerResolver::Cache addresses_;
   size_t attempts_ = 0;
+  io::Instant answered_at_ = clock_.Now();
   std::optional<io::Instant> awaited_since_;  // Unset after an answer.
   // The time that recent answers took. Each fast one halves it.
   io::Duration answer_time_{};

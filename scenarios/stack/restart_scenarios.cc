@@ -4,6 +4,7 @@
 #include <csignal>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -125,6 +126,33 @@ SCENARIO(Restarts, AnInstanceThatIsDownGetsNoTrafficAndCanBeStopped) {
           "it stops at once");
   world.RunFor(1min);
   s.Holds(s.starts() == 2, "a stopped service is not restarted");
+}
+
+SCENARIO(Restarts, AreServedWithoutMastersUnlessAPeerIsKnownToBeHealthy) {
+  KioskSite s(world);
+  std::vector<sim::Node*> masters;
+  for (auto* each : s.stack.product.cluster.masters()) masters.push_back(each);
+  for (auto* each : s.stack.product.marathon.instances())
+    masters.push_back(each);
+  const auto servers_in_outage = [&](int replicas, const char* check) {
+    if (!s.Deploys(absl::StrCat(
+            check, "ports: ['8001:80'], deploy: {replicas: ", replicas,
+            ", restart_policy: {delay: 20s}}")))
+      return size_t{0};
+    world.RunFor(30s);
+    Kiosk::Crash(s.latest());
+    world.RunFor(3s);
+    for (sim::Node* master : masters) master->process()->Terminate();
+    world.RunFor(90s);
+    const size_t count = s.stack.product.balancer.Servers()[8001].size();
+    for (sim::Node* master : masters) master->Restart();
+    world.RunFor(90s);
+    return count;
+  };
+  const char* check = "healthcheck: {test: 'true', interval: 2s}, ";
+  s.Holds(servers_in_outage(1, check) == 1, "the only instance is tried");
+  s.Holds(servers_in_outage(2, check) == 1, "a healthy peer is preferred");
+  s.Holds(servers_in_outage(2, "") == 2, "without a check, both are tried");
 }
 
 SCENARIO(Restarts, FollowThePolicyAlsoAfterItChanges) {

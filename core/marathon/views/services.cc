@@ -13,6 +13,7 @@
 #include "core/base/mutation.h"
 #include "core/discovery/service.h"
 #include "core/marathon/catalog/claims.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/names.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/replacement.h"
@@ -28,6 +29,7 @@ namespace {
 struct ListedInstance {
   const Instance* instance = nullptr;
   absl::string_view state;
+  bool restarting = false;  // See MayServeUnannounced.
 };
 
 struct Endpoint {
@@ -56,6 +58,23 @@ absl::string_view StateOf(const Instance& instance) {
 bool MayListen(const Instance& instance) {
   return instance.awaits_ports && IsInService(instance) &&
          instance.healthy().value_or(!HasHealthChecks(*instance.spec));
+}
+
+// True if its host is restarting it, and a load balancer without Marathon may
+// use it once its port opens. An open port proves no health, so an instance
+// with checks is only the last resort. It never proves the role of a primary.
+bool MayServeUnannounced(const Instance& instance, bool app_is_served) {
+  const TaskProcess& process = instance.tasks.front().process;
+  const App* app = instance.spec->app();
+  if (process.restarts == 0 || app == nullptr || instance.decommissioned ||
+      HasPrimaryCheck(*instance.spec))
+    return false;
+  if (app_is_served &&
+      ((HasHealthChecks(*instance.spec) && !process.lacks_check) ||
+       !app->readiness_checks.empty()))
+    return false;
+  return process.state == TaskProcess::State::kDown ||
+         (process.is_up() && instance.awaits_readiness);
 }
 
 // The instances that may get connections to the app.
@@ -176,6 +195,7 @@ void WriteEndpoint(const Endpoint& endpoint, ObjectWriter& out) {
   out.Put("taskId", endpoint.listed.instance->tasks.front().id);
   out.Put("ip", *endpoint.ip).Put("port", endpoint.port);
   out.Put("state", endpoint.listed.state);
+  if (endpoint.listed.restarting) out.Put("restarting", true);
 }
 
 void WriteBoundPort(const BoundPort& port, ObjectWriter& out) {
@@ -200,13 +220,15 @@ void WriteServiceInstance(const ListedInstance& listed, ObjectWriter& out) {
 }
 
 void PutServicePorts(const RunSpec& app, const Instances& instances,
-                     ObjectWriter& out) {
+                     bool is_served, ObjectWriter& out) {
   const std::vector<DeclaredPort> declared = DeclaredPorts(app);
   std::vector<int> wanted = ServicePorts(app);
   wanted.resize(declared.size());
   std::vector<std::vector<Endpoint>> endpoints(wanted.size());
-  for (const ListedInstance& listed : ListInstances(app, instances)) {
+  for (ListedInstance& listed : ListInstances(app, instances)) {
     const Instance* const instance = listed.instance;
+    listed.restarting =
+        listed.state != "serving" && MayServeUnannounced(*instance, is_served);
     const std::vector<int> own = ServicePorts(*instance->spec);
     const std::vector<BoundPort> ports = BoundPorts(*instance);
     for (size_t i = 0; i < wanted.size(); ++i) {
@@ -283,6 +305,9 @@ void PutServiceInstances(const State& state, const RunSpec& app,
 
 void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
   const Instances instances = RoutedInstancesOf(state, app.id);
+  const bool is_served = std::ranges::any_of(
+      instances,
+      [](const Instance* each) { return IsInService(*each) && Serves(*each); });
   out.Put("id", app.id).Put("labels", app.labels);
   out.Put("claimsSince", std::chrono::floor<std::chrono::milliseconds>(
                              app.claims_since.time_since_epoch())
@@ -294,7 +319,7 @@ void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
                  since.time_since_epoch() / std::chrono::milliseconds(1));
     }
   }
-  PutServicePorts(app, instances, out);
+  PutServicePorts(app, instances, is_served, out);
   if (PoliciesOf(app).gets_every_client) out.Put("getsEveryClient", true);
   if (const Workload* workload = state.FindWorkload(app.id);
       workload != nullptr && !workload->deployment_id.empty() &&
@@ -304,9 +329,10 @@ void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
   if (versions.size() < 2 || Mutated(NamedBug("marathon.newest_routes_only")))
     return;
   out.PutEach("versions", versions,
-              [](const RoutedVersion& version, ObjectWriter& item) {
+              [&](const RoutedVersion& version, ObjectWriter& item) {
                 item.Put("labels", version.service.labels);
-                PutServicePorts(*version.spec, version.instances, item);
+                PutServicePorts(*version.spec, version.instances, is_served,
+                                item);
               });
 }
 
