@@ -17,6 +17,7 @@ namespace {
 
 constexpr int64_t kEthernetMtu = 1500;
 constexpr int64_t kJumboMtu = 9216;
+constexpr char kOtherMetadata[] = "100.100.100.200, 168.63.129.16";
 
 // Each task has a route of its own, so the reverse path proves a source
 // address. Tunnel packets are not tracked, since NAT would break their
@@ -49,7 +50,10 @@ table ip $TABLE {
   map backends { typeof ip daddr . numgen random mod 2 : ip daddr; }
   map ports { type inet_proto . inet_service : ipv4_addr . inet_service; }
   map published { type inet_service : ipv4_addr . inet_service; }
+  chain host_sockets {
+  }
   chain publishing {
+    jump host_sockets
     ip daddr != $RANGE ip daddr != 127.0.0.0/8 dnat ip to udp dport map @published
   }
   chain pick0 {
@@ -121,7 +125,7 @@ table ip $TABLE {
   chain sending {
     type filter hook forward priority filter - 2;
     ip daddr 169.254.0.0/16 ip saddr @no_metadata th dport != 53 reject
-    ip daddr { 100.100.100.200, 168.63.129.16 } ip saddr @no_metadata th dport != 53 reject comment "Alibaba and Azure"
+    ip daddr { $OTHER_METADATA } ip saddr @no_metadata th dport != 53 reject comment "Alibaba and Azure"
     ip saddr $SUBNET ip daddr $RANGE meta mark set ip saddr map @marks
     ct state established,related accept
     oifname "$WIREGUARD" drop
@@ -182,6 +186,7 @@ std::string Filled(absl::string_view text, const HostConfig& config) {
                                     {"$WIREGUARD", config.wireguard_device()},
                                     {"$PROBE", absl::StrCat(io::kProbeMagic)},
                                     {"$CHECKED", "0x10000000"},
+                                    {"$OTHER_METADATA", kOtherMetadata},
                                     {"$RESOLVER", kResolverAddress}});
 }
 
@@ -310,6 +315,27 @@ std::string RenderChains(const HostConfig& config) {
                                     {"$FORWARDED", "0x5175"},
                                     {"$TO_OWN_ADDRESS", to_own_address}});
   return Filled(chains, config) + RenderUnpublished(config);
+}
+
+// The IP rules see only the bridge, and not the port that a packet came
+// through. A second VLAN tag would hide the addresses from this table.
+std::string RenderBridgeRules(const HostConfig& config,
+                              const BridgePorts& ports) {
+  std::string text = "add table bridge $TABLE\ndelete table bridge $TABLE\n";
+  if (ports.empty()) return Filled(text, config);
+  text +=
+      "table bridge $TABLE { chain sources {\n"
+      "type filter hook prerouting priority filter;\n";
+  for (const auto& [name, address] : ports) {
+    if (!IsPlainInterface(name)) continue;
+    const std::string from =
+        absl::StrCat("iifname \"", name, "\" meta protocol ");
+    absl::StrAppend(
+        &text, from, "{ 8021q, 8021ad } drop\n", from,
+        "ip ip daddr { 169.254.0.0/16, $OTHER_METADATA } ip saddr != ",
+        AddressText(address), " drop\n");
+  }
+  return Filled(text + "}\n}\n", config);
 }
 
 std::string RenderGuard(const HostConfig& config) {

@@ -24,6 +24,7 @@
 #define QUORATE_CORE_OVERLAY_HOST_CONFIG_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -74,6 +75,14 @@ std::vector<std::string> DeviceArguments(const HostConfig& config);
 
 // Input for `nft -f` that replaces the agent's table by one with empty sets.
 std::string RenderChains(const HostConfig& config);
+
+// The host's ends of containers' links, each with its container's address.
+using BridgePorts = std::map<std::string, Address>;
+
+// Input for `nft -f` that drops what these ports send to the metadata service
+// from any other address. They may still route to all other destinations.
+std::string RenderBridgeRules(const HostConfig& config,
+                              const BridgePorts& ports);
 
 // One line for `nft -i`, with a table that belongs to that process and so
 // survives `nft flush ruleset`. Until the agent has restored its own table,

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/base/crc32c.h"
 #include "core/overlay/names.h"
@@ -24,6 +25,7 @@ constexpr char kName[] = "name";  // The value has its records.
 // UDP flows never end, so they are deleted when their destination changes.
 constexpr char kServiceFlows[] = "service flows";
 constexpr char kPortFlows[] = "port flows";
+constexpr char kBridgeRules[] = "bridge";  // The value has the whole table.
 constexpr char kLoopback[] = "loopback";
 constexpr char kReset[] = "reset";  // The key is a line for that action.
 
@@ -191,6 +193,11 @@ std::string EndedFlows(const Rows& removed, const Rows& added) {
          KeyLines(added, kPortFlows);
 }
 
+// The arguments of the action "rules" are the UDP ports that it publishes.
+std::vector<std::string> PublishedPortsIn(const Rows& rows) {
+  return absl::StrSplit(KeyLines(rows, "@published"), '\n', absl::SkipEmpty());
+}
+
 Rows Without(const Rows& rows, const Rows& others) {
   Rows rest;
   std::ranges::set_difference(rows, others, std::inserter(rest, rest.end()));
@@ -271,6 +278,14 @@ bool HostPlan::KeepFromMetadata(const std::string& container_id,
   return true;
 }
 
+bool HostPlan::GuardBridgePorts(const std::string& container_id,
+                                BridgePorts ports) {
+  if (bridge_ports_.erase(container_id) == 0 && ports.empty()) return false;
+  if (!ports.empty()) bridge_ports_[container_id] = std::move(ports);
+  stale_.insert(kMetadataOwner);
+  return true;
+}
+
 void HostPlan::SetVerdicts(ReachMap verdicts) {
   verdicts_ = std::move(verdicts);
   stale_.insert(kExclusionsOwner);
@@ -322,6 +337,10 @@ void HostPlan::AddRows(const std::string& owner, const HostConfig& config,
       for (const Address address : addresses)
         rows[{"@no_metadata", AddressText(address)}];
     }
+    BridgePorts all;
+    for (const auto& [id, ports] : bridge_ports_)
+      all.insert(ports.begin(), ports.end());
+    if (!all.empty()) rows[{kBridgeRules, ""}] = RenderBridgeRules(config, all);
     return;
   }
   const auto task = tasks_.find(owner);
@@ -397,6 +416,9 @@ std::string HostPlan::RenderRules(const HostConfig& config, const Rows& removed,
   const std::string table = absl::StrCat(" ip ", config.table(), " ");
   std::string text =
       Lines(added, kRestrictions, [](auto&, auto& rules) { return rules; });
+  if (removed.contains({kBridgeRules, ""}))
+    text += RenderBridgeRules(config, {});
+  text += Lines(added, kBridgeRules, [](auto&, auto& rules) { return rules; });
   for (const auto& [id, value] : removed) {
     if (!id.first.starts_with('@')) continue;
     absl::StrAppend(&text, "delete element", table, id.first.substr(1), " { ",
@@ -422,7 +444,8 @@ std::vector<io::HostCall> HostPlan::TakeChanges(const HostConfig& config) {
   const auto [removed, added] = Refresh(config);
   std::vector<io::HostCall> calls;
   AddDeviceCalls(removed, added, calls);
-  AddCall("rules", RenderRules(config, removed, added), calls);
+  if (std::string rules = RenderRules(config, removed, added); !rules.empty())
+    calls.push_back({"rules", PublishedPortsIn(added), std::move(rules)});
   AddConnectionCalls(removed, added, calls);
   AddCall("names", KeyLines(removed, kName) + RecordLines(added), calls);
   AddCall("flows", EndedFlows(removed, added), calls);
@@ -438,7 +461,8 @@ std::vector<io::HostCall> HostPlan::TakeAll(const HostConfig& config) {
   chains_ = {"0"};
   std::vector<io::HostCall> calls = {
       {"up", DeviceArguments(config), RenderGuard(config)},
-      {"rules", {}, RenderChains(config) + RenderRules(config, {}, all)}};
+      {"rules", PublishedPortsIn(all),
+       RenderChains(config) + RenderRules(config, {}, all)}};
   AddDeviceCalls({}, all, calls);
   AddCall("resolver", RecordLines(all), calls);
   AddConnectionCalls(removed, all, calls);

@@ -64,6 +64,8 @@ class HostPlan {
   // The same for the addresses of a container with kNoMetadataLabel.
   bool KeepFromMetadata(const std::string& container_id,
                         std::vector<Address> addresses);
+  // The same for the ports of such a container on bridges.
+  bool GuardBridgePorts(const std::string& container_id, BridgePorts ports);
   // Takes the verdicts on other hosts. Those on this one follow from its tasks.
   void SetVerdicts(ReachMap verdicts);
 
@@ -93,6 +95,7 @@ class HostPlan {
   std::multiset<Address> subnets_;
   std::map<std::string, RestrictedPorts> restricted_;        // By container.
   std::map<std::string, std::vector<Address>> no_metadata_;  // By container.
+  std::map<std::string, BridgePorts> bridge_ports_;          // By container.
   ReachMap verdicts_;
   Routing routing_;
   // The keys of the memberships that include each network.

@@ -1,5 +1,6 @@
 // Each case runs in a new network namespace, whose only link leads nowhere.
 
+#include <netinet/in.h>
 #include <sched.h>
 #include <stdlib.h>
 
@@ -8,9 +9,11 @@
 #include <optional>
 #include <string>
 
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/substitute.h"
 #include "core/overlay/contract/host_network_contract.h"
+#include "core/overlay/host_plan.h"
 #include "prod/containers/networks/linux_host_network.h"
 
 namespace quorate::overlay {
@@ -91,6 +94,79 @@ class LinuxHost final : public ContractHost {
 std::unique_ptr<ContractHost> NewLinuxHost() {
   if (unshare(CLONE_NEWNET) != 0) return nullptr;
   return std::make_unique<LinuxHost>();
+}
+
+// A range for documentation stands in for that of the metadata service.
+void WritePlan(HostPlan& plan, ContractHost& host) {
+  for (io::HostCall call :
+       plan.TakeAll({.tag = ContractHost::kTag,
+                     .range = "10.200.0.0/14",
+                     .port = 4799,
+                     .address = *ParseAddress(ContractHost::kAddress),
+                     .subnet = *ParseAddress("10.200.32.0"),
+                     .link_mtu = 1500})) {
+    absl::StrReplaceAll({{"169.254.0.0/16", "203.0.113.0/25"}}, &call.input);
+    ASSERT_EQ(host.Run(call).status(), absl::OkStatus());
+  }
+}
+
+prod::UniqueFd ListenOnUdpPort9() {
+  prod::UniqueFd server(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  const sockaddr_in at{.sin_family = AF_INET, .sin_port = htons(9)};
+  EXPECT_EQ(
+      bind(server.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at), 0);
+  return server;
+}
+
+TEST(LinuxHostNetwork, AProgramOfTheHostKeepsAPublishedUdpPort) {
+  const auto host = NewLinuxHost();
+  if (host == nullptr) GTEST_SKIP() << "this needs root";
+  Update update;
+  Service& service =
+      *(*update.add_changes() = EntryFor("service a")).mutable_service();
+  service.set_address(*ParseAddress("10.200.0.1"));
+  service.add_backends(*ParseAddress("10.200.33.2"));
+  service.add_names("udp-9");
+  service.add_udp_ports()->set_published(9);
+  service.mutable_udp_ports(0)->set_target(9);
+  HostPlan plan;
+  plan.Apply(update);
+  prod::UniqueFd server = ListenOnUdpPort9();
+  WritePlan(plan, *host);
+  EXPECT_TRUE(host->BackendsOf(ContractHost::kAddress).empty());
+  for (const bool listens : {false, true}) {
+    server = listens ? ListenOnUdpPort9() : prod::UniqueFd();
+    const auto said = host->Run({"firewall", {"10.200.0.0/14", "none"}});
+    ASSERT_EQ(said.status(), absl::OkStatus());
+    EXPECT_EQ(said->find("UDP port 9;") != said->npos, listens) << *said;
+    EXPECT_EQ(host->BackendsOf(ContractHost::kAddress).empty(), listens);
+  }
+}
+
+TEST(LinuxHostNetwork, ABridgePortMayRouteButNotToTheMetadataService) {
+  const auto host = NewLinuxHost();
+  if (host == nullptr) GTEST_SKIP() << "this needs root";
+  HostPlan plan;
+  plan.KeepFromMetadata("a", {*ParseAddress("10.9.0.2")});
+  plan.GuardBridgePorts("a", {{"port2", *ParseAddress("10.9.0.2")},
+                              {"port3", *ParseAddress("10.9.0.2")}});
+  WritePlan(plan, *host);
+  // Port N sends from 10.9.0.N. The kernel records only the flows that pass.
+  const std::set<std::string> passed = WordsFrom(R"(set -e
+    ip link add br0 up type bridge; ip address add 10.9.0.1/24 dev br0
+    ip route add 203.0.113.0/24 dev wire
+    for n in 2 3 4; do unshare --net bash -ec "
+      ip link add eth0 up type veth peer name port$n netns $$
+      nsenter -n -t $$ ip link set port$n master br0 up
+      ip address add 10.9.0.$n/24 dev eth0; ip route add default via 10.9.0.1
+      for _ in {1..100}; do
+        echo >/dev/udp/203.0.113.1/9; echo >/dev/udp/203.0.113.200/9
+        nsenter -n -t $$ conntrack -L -s 10.9.0.$n 2>&1 | grep -q 113.200 && break
+        sleep 0.1
+      done"
+    done
+    conntrack -L -p udp | sed -E 's/^[^=]*=10.9.0.(.) dst=203.0.113.(\S+).*/\1>\2/')");
+  EXPECT_EQ(passed, (std::set<std::string>{"2>200", "3>200", "4>1", "4>200"}));
 }
 
 TEST(LinuxHostNetwork, NamesAMissingResolver) {

@@ -91,7 +91,7 @@ void KernelNetwork::Reset(const std::string& input) {
 }
 
 absl::Status KernelNetwork::ReadRule(const std::string& line) {
-  if (line.starts_with("delete table")) {
+  if (line.starts_with("delete table ip")) {
     elements_.clear();
     has_rules_ = true;
   }

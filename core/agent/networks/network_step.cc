@@ -13,6 +13,7 @@
 #include "core/agent/networks/cni.h"
 #include "core/agent/networks/default_dns.h"
 #include "core/agent/overlay/overlay_member.h"
+#include "core/json/value.h"
 #include "core/overlay/names.h"
 
 namespace quorate::agent {
@@ -53,6 +54,20 @@ std::vector<overlay::Address> Ipv4AddressesAmong(
       addresses.push_back(*address);
   }
   return addresses;
+}
+
+// CNI's bridge plugin lists the bridge, the host's end and the container's end.
+overlay::BridgePorts BridgePortsOf(const NetworkRecord& record) {
+  overlay::BridgePorts ports;
+  for (const NetworkRecord::Attachment& each : record.attachments()) {
+    if (each.plugins().empty() || each.plugins(0).type() != "bridge") continue;
+    const auto result = json::Parse(each.result()).value_or(json::Value());
+    const auto& links = result["interfaces"].items();
+    const auto addresses = Ipv4AddressesAmong(AddressesOf(each.result()));
+    if (links.size() > 1 && !addresses.empty())
+      ports.emplace(links[1]["name"].AsString(), addresses.front());
+  }
+  return ports;
 }
 
 }  // namespace
@@ -252,8 +267,10 @@ absl::Status NetworkStep::AddNamespace(const Launch& launch,
       if (!names.empty()) added.aliases += AliasLine(address, names);
     }
   }
-  if (overlay_ != nullptr && IsKeptFromMetadata(plan))
+  if (overlay_ != nullptr && IsKeptFromMetadata(plan)) {
     overlay_->KeepFromMetadata(id, Ipv4AddressesAmong(added.addresses));
+    overlay_->GuardBridgePorts(id, BridgePortsOf(record));
+  }
   return absl::OkStatus();
 }
 
@@ -420,6 +437,7 @@ void NetworkStep::Cleanup(const Launch& launch, Done done) {
   hosts_readers_.erase(launch.config.id);
   if (overlay_) overlay_->RestrictPorts(launch.config.id, {});
   if (overlay_) overlay_->KeepFromMetadata(launch.config.id, {});
+  if (overlay_) overlay_->GuardBridgePorts(launch.config.id, {});
   if (namespaces_.erase(launch.config.id) > 0) PublishAliases();
   const auto detach = [this, id = launch.config.id, done = std::move(done)] {
     with_files_.erase(id) == 0 ? done(absl::OkStatus()) : Detach(id, done);

@@ -134,6 +134,12 @@ void OverlayMember::KeepFromMetadata(const std::string& id,
     updater_.Update(nullptr);
 }
 
+void OverlayMember::GuardBridgePorts(const std::string& id,
+                                     overlay::BridgePorts ports) {
+  if (plan_.GuardBridgePorts(id, std::move(ports)) && updater_.configured())
+    updater_.Update(nullptr);
+}
+
 void OverlayMember::AwaitRules(Done done) {
   if (!updater_.configured()) return done(absl::OkStatus());
   updater_.Update(std::move(done));

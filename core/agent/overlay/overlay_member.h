@@ -74,6 +74,7 @@ class OverlayMember {
   // The same for the addresses that must not reach the metadata service.
   void KeepFromMetadata(const std::string& id,
                         std::vector<overlay::Address> addresses);
+  void GuardBridgePorts(const std::string& id, overlay::BridgePorts ports);
   // Calls `done` when the host has all changes, or at once without a network.
   void AwaitRules(Done done);
   // No container serves from now on.

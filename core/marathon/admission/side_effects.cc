@@ -79,7 +79,7 @@ void AnnounceTakenUdpPorts(Review& review) {
       review.Announce(
           Consequence::Kind::kExposure, after->id,
           absl::StrCat("It takes UDP port ", port,
-                       " on every host, from any program that listens there"));
+                       " on every host, unless a program of that host has it"));
     }
   }
 }

@@ -79,9 +79,12 @@ remove() {
     [ -n "$(ip -4 address show dev "$device")" ] || ip link delete "$device"
   fi
   nft "add table ip $table; delete table ip $table"
+  if nft list tables | grep -qx "table bridge $table"; then
+    nft delete table bridge "$table"
+  fi
   stop guard
   close_iptables
-  rm -f reset.passed firewall.passed firewall.obstacle
+  rm -f reset.passed firewall.passed firewall.obstacle udp.taken
   rm settings
 }
 
@@ -303,7 +306,7 @@ close_iptables() {
 # Prints all firewall rules but those in the agents' own tables.
 other_rules() {
   nft --stateless --terse list ruleset 2>/dev/null |
-    sed '/^table ip quorate_/,/^}/d'
+    sed '/^table [a-z]* quorate_/,/^}/d'
   if legacy=$(iptables_in_use | grep legacy); then "$legacy" -w -S; fi
 }
 
@@ -368,6 +371,47 @@ try_reset() {
     ss -Hnt state established'
 }
 
+# Prints "PORT MATCH" for each socket of the host that one of the given UDP
+# ports would hide. marathon-dns yields, or no service could have port 53.
+udp_sockets() {
+  sockets=$(ss -Hlnue)
+  echo "$sockets" | awk -v ports=" $* " -v gateways="$(ip -o -4 address show "$device")" \
+    -v yields=" uid:$(id -u marathon-dns 2>/dev/null) " '
+    { n = split($4, part, /[%:]/); ip = part[1] }
+    !index(ports, " " part[n] " ") || index($0, yields) { next }
+    ip ~ /^(127\.|\[)/ || index(gateways, " " ip "/") { next }
+    ip != "*" && ip != "0.0.0.0" { print part[n], "ip daddr", ip; next }
+    { print part[n] (n == 3 ? " iifname \"" part[2] "\"" : "") }' | sort -u
+}
+
+spare_sockets() { sed -n "s/..*/add rule ip $table host_sockets udp dport & accept/p"; }
+
+# The arguments are the UDP ports that the input publishes. The host's sockets
+# are spared in the same transaction, so they miss no datagram.
+write_rules() {
+  [ $# != 0 ] || exec nft -f -
+  taken=$(udp_sockets "$@")
+  { cat && echo "$taken" | tee -a udp.taken | spare_sockets; } | nft -f -
+}
+
+# Follows the sockets that have opened or closed since, and sets $taken. The file
+# udp.taken exists while any port is published. "check" reports a missing table.
+follow_udp_sockets() {
+  taken=
+  map=$(nft -n list map ip "$table" published 2>/dev/null) || return 0
+  ports=$(echo "$map" | grep -oE '[0-9]+ :' | tr -d ':\n')
+  [ -n "$ports" ] || [ -e udp.taken ] || return 0
+  touch udp.taken
+  taken=$(cat udp.taken) found=$(udp_sockets "$ports")
+  # The second look skips a client that has drawn such a port for one query.
+  if [ "$found" != "$taken" ] && sleep 1 && [ "$found" = "$(udp_sockets "$ports")" ]; then
+    { echo "flush chain ip $table host_sockets" && echo "$found" | spare_sockets; } | nft -f -
+    echo "$found" | sort -u - udp.taken | awk 'NF { print $1 }' | forget_flows -p udp --dport
+    taken=$(echo "$found" | tee udp.taken)
+  fi
+  [ -n "$ports" ] || rm udp.taken
+}
+
 # `mesos init` and `mesos join` read the file firewall.obstacle.
 firewall() {
   range=$1 bridge=$2 blocked=
@@ -383,8 +427,13 @@ firewall() {
     survivor=$(try_reset)
     [ -n "$survivor" ] || : >reset.passed
   fi
+  follow_udp_sockets
   if [ -n "$blocked" ]; then
     printf %s "the firewall blocks $blocked, which tasks need; $(remedy_for "$rules")"
+  elif [ -n "$taken" ]; then
+    number=$(echo "$taken" | awk 'NF { print $1; exit }')
+    printf %s "warning: a program of the host keeps the published UDP port $number;" \
+      " publish another port, or stop the program that 'ss -lnup sport = $number' shows"
   elif [ ! -e reset.passed ]; then
     printf %s "warning: connections to lost instances are not reset; boot a" \
       " kernel with CONFIG_INET_DIAG_DESTROY"
@@ -425,7 +474,7 @@ shift
 case $action in inspect | up | remove | try_encryption) ;; *) load_settings ;; esac
 case $action in
   inspect | up | remove | check | connections | firewall | try_encryption) "$action" "$@" ;;
-  rules) exec nft -f - ;;
+  rules) write_rules "$@" ;;
   routes) exec ip -batch - ;;
   forwarding) exec bridge -batch - ;;
   peers)

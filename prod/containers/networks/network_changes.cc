@@ -28,7 +28,9 @@ std::optional<std::string> NetworkChanges::InputsOf(const io::HostCall& call) {
   const absl::StatusOr<uint32_t> rules = nftables_.Generation();
   if (!rules.ok()) return std::nullopt;
   if (call.action == "firewall") {
+    // The kernel announces no new socket on a published UDP port.
     if (MayHaveLegacyRules() ||
+        access((directory_ + "/udp.taken").c_str(), F_OK) == 0 ||
         access((directory_ + "/reset.passed").c_str(), F_OK) != 0)
       return std::nullopt;
     return absl::StrCat(*rules, " ", absl::StrJoin(call.arguments, " "));

@@ -114,6 +114,8 @@ class CloudTest(unittest.TestCase):
             networks=[{"mode": "container/bridge"}]))
         self.assertEqual(self.kept_from_metadata(),
                          self.mesos("exec /shop/web hostname -i").split())
+        self.assertRegex(self.host.run("nft list ruleset bridge"),
+                         f'"veth.* != {self.kept_from_metadata()[0]} drop')
         self.assertNotIn("cloud credentials", self.mesos("status", status=None))
         self.mesos("scale /shop/web 0")
         support.eventually(lambda: self.assertFalse(self.kept_from_metadata()))
