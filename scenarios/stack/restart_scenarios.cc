@@ -88,7 +88,7 @@ SCENARIO(Restarts, NeedNoMasterAndOutlastTheAgent) {
     master->process()->Terminate();
   Kiosk::Crash(s.latest());
   if (!s.Holds(s.kiosk.ComesBack(s.latest(), 1s), "it is back at once")) return;
-  // The agent dies before it sees the exit, and then during the delay.
+  // The agent dies before it sees the exit, and then during the restart.
   for (const io::Duration pause : {0ms, 80ms}) {
     world.RunFor(15s);
     const Instance& web = s.latest();

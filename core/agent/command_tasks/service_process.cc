@@ -163,13 +163,15 @@ bool ServiceProcess::CountExit(const Termination& end) {
   report().set_last_exit(exit);
   report().set_restarts(report().restarts() + 1);
   report().set_failures(exit == Report::SUCCEEDED ? 0 : FailuresInARow() + 1);
-  const io::Duration doubled(
-      Uptime() < kUptimeThatResetsDelay ? 2 * record_.delay_ns() : 0);
+  // The delay only slows a crash loop, so a process that has lasted gets none.
+  const io::Duration backoff =
+      Uptime() < kUptimeThatResetsDelay
+          ? std::clamp(io::Duration(2 * record_.delay_ns()), kFirstRestartDelay,
+                       kMaxRestartDelay)
+          : io::Duration::zero();
   const io::Duration least =
       std::chrono::milliseconds(report().rule().min_delay_ms());
-  record_.set_delay_ns(
-      std::max(least, std::clamp(doubled, kFirstRestartDelay, kMaxRestartDelay))
-          .count());
+  record_.set_delay_ns(std::max(least, backoff).count());
   LOG(INFO) << "restarting task '" << runner_.id()
             << "': " << report().message();
   return true;
