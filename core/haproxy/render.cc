@@ -539,6 +539,9 @@ std::string Render(const Config& config, const Settings& settings,
   Line(text, "h2-workaround-bogus-websocket-clients");
   Line(text, "expose-experimental-directives");  // This allows normalize-uri.
   Line(text, "ssl-default-bind-options ssl-min-ver TLSv1.2");
+  // Otherwise each check and reload spends most of its time on loading the
+  // system's authorities for HAProxy's own HTTP client, which is never used.
+  text += ".if version_atleast(2.6)\n  httpclient.ssl.verify none\n.endif\n";
   if (!settings.public_certificates.issued.empty()) {
     Line(text, "crt-base ", QuotedPath(settings.public_certificates.directory));
   }
