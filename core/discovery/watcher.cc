@@ -37,6 +37,9 @@ constexpr io::Duration kQuietBeforeRest = std::chrono::minutes(2);
 // A longer silence is more than a failover.
 constexpr io::Duration kSilenceOfOutage = std::chrono::seconds(15);
 
+// The few events of one launch or restart are read without kReadPause.
+constexpr int kReadsWithoutPause = 4;
+
 // A longer query is replaced by a read of all services.
 constexpr size_t kMaxTargetBytes = 4000;
 constexpr size_t kMaxEventBytes = 1 << 20;
@@ -330,7 +333,11 @@ class Watcher::Session {
       std::ranges::fill(watcher_.errors_, absl::OkStatus());
       SendPut();
     }
-    next_read_ = clock_.RunAfter(original_ ? kOriginalReadPause : kReadPause,
+    const io::Instant now = clock_.Now();
+    rested_ = std::max(rested_, now) + kReadPause;
+    const io::Duration pause = std::max(
+        rested_ - now - kReadsWithoutPause * kReadPause, io::Duration::zero());
+    next_read_ = clock_.RunAfter(original_ ? kOriginalReadPause : pause,
                                  [this] { OnPauseEnded(); });
     if (changed) watcher_.on_change_(services);
   }
@@ -372,7 +379,8 @@ class Watcher::Session {
   std::unique_ptr<ServerResolver> resolver_;
   std::string partial_line_;
   io::Instant last_event_ = clock_.Now();
-  io::Instant asked_at_;  // When the last read began.
+  io::Instant asked_at_;               // When the last read began.
+  io::Instant rested_ = clock_.Now();  // When all pauses would have ended.
   // What events have named since the last read began.
   bool all_changed_ = true;
   std::set<std::string> changed_;
