@@ -64,6 +64,7 @@ void OverlayMember::OnUpdate(const std::string& bytes) {
   if (following_ && update.changes_size() > 0) {
     plan_.Apply(update);
     file_.Add(update);
+    peers_.OnTableChanged();
     UpdateHost();
   }
   std::vector<std::string> answered;

@@ -37,18 +37,32 @@ bool HasOtherHosts(const overlay::Table& table, overlay::Address own_subnet) {
 
 }  // namespace
 
+bool PeerWatch::IsAlone() const {
+  return reachability_.empty() &&
+         !HasOtherHosts(plan_.table(), updater_.config().subnet);
+}
+
+void PeerWatch::OnTableChanged() {
+  if (!resting_ || IsAlone()) return;
+  resting_ = false;
+  Start();
+}
+
 void PeerWatch::Start() {
   // A host that is alone has nobody to probe.
-  const bool is_alone = updater_.built() && reachability_.empty() &&
-                        !HasOtherHosts(plan_.table(), updater_.config().subnet);
+  const bool is_alone = updater_.built() && IsAlone();
   int rounds = 1;
   for (; is_alone && round_ % kRoundsPerPathProbe != 0; ++round_) ++rounds;
   timer_ = clock_.RunAfter(rounds * overlay::Reachability::kRound, [this] {
     if (updater_.built()) {
       problem_ = RunRound();
-      if (round_++ % kRoundsPerPathProbe == 0) on_result_();
+      if (round_++ % kRoundsPerPathProbe == 0) {
+        on_result_();
+        // Only such a round forgets the bad paths to hosts that have left.
+        resting_ = IsAlone() && listed_ && problem_.ok();
+      }
     }
-    Start();
+    if (!resting_) Start();
   });
 }
 
@@ -56,9 +70,7 @@ absl::Status PeerWatch::RunRound() {
   // Listing even an empty set takes the kernel long, and only calls to other
   // hosts matter.
   absl::StatusOr<std::vector<uint32_t>> called = std::vector<uint32_t>();
-  if (!reachability_.empty() ||
-      HasOtherHosts(plan_.table(), updater_.config().subnet))
-    called = host_.Called(updater_.config().table());
+  if (!IsAlone()) called = host_.Called(updater_.config().table());
   // The updater restores a table that has gone.
   if (!absl::IsNotFound(called.status())) RETURN_IF_ERROR(called.status());
   auto answers = host_.TakeAnswers();

@@ -35,9 +35,12 @@ class PeerWatch {
         paths_(host, plan.table(), updater.config()) {}
 
   void Start();
+  // Resumes the rounds, which stop while there is no other host.
+  void OnTableChanged();
   void AddTo(overlay::Report& report) const;
 
  private:
+  bool IsAlone() const;
   absl::Status RunRound();
   void Watch(overlay::Address address);
   void ListConnections();
@@ -51,6 +54,7 @@ class PeerWatch {
   PathProber paths_;
   uint64_t round_ = 0;
   bool listed_ = false;
+  bool resting_ = false;
   absl::Status problem_;
   std::unique_ptr<io::Job> listing_;
   io::Timer timer_;
