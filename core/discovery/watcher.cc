@@ -33,7 +33,6 @@ constexpr char kServicesPath[] = "/v2/quorate/services";
 // wait. Marathon forgets a name server after twice this time.
 constexpr io::Duration kRestingProbeInterval = std::chrono::seconds(5);
 constexpr io::Duration kQuietBeforeRest = std::chrono::minutes(2);
-
 // A longer silence is more than a failover.
 constexpr io::Duration kSilenceOfOutage = std::chrono::seconds(15);
 

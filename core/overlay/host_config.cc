@@ -317,8 +317,7 @@ std::string RenderChains(const HostConfig& config) {
   return Filled(chains, config) + RenderUnpublished(config);
 }
 
-// The IP rules see only the bridge, and not the port that a packet came
-// through. A second VLAN tag would hide the addresses from this table.
+// Frames with two VLAN tags are dropped, because they hide their addresses.
 std::string RenderBridgeRules(const HostConfig& config,
                               const BridgePorts& ports) {
   std::string text = "add table bridge $TABLE\ndelete table bridge $TABLE\n";

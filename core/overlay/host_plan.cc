@@ -193,7 +193,6 @@ std::string EndedFlows(const Rows& removed, const Rows& added) {
          KeyLines(added, kPortFlows);
 }
 
-// The arguments of the action "rules" are the UDP ports that it publishes.
 std::vector<std::string> PublishedPortsIn(const Rows& rows) {
   return absl::StrSplit(KeyLines(rows, "@published"), '\n', absl::SkipEmpty());
 }

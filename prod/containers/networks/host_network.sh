@@ -79,9 +79,7 @@ remove() {
     [ -n "$(ip -4 address show dev "$device")" ] || ip link delete "$device"
   fi
   nft "add table ip $table; delete table ip $table"
-  if nft list tables | grep -qx "table bridge $table"; then
-    nft delete table bridge "$table"
-  fi
+  ! nft list tables | grep -qx "table bridge $table" || nft delete table bridge "$table"
   stop guard
   close_iptables
   rm -f reset.passed firewall.passed firewall.obstacle udp.taken
@@ -386,8 +384,7 @@ udp_sockets() {
 
 spare_sockets() { sed -n "s/..*/add rule ip $table host_sockets udp dport & accept/p"; }
 
-# The arguments are the UDP ports that the input publishes. The host's sockets
-# are spared in the same transaction, so they miss no datagram.
+# Spares the sockets on the given UDP ports in the transaction that publishes them.
 write_rules() {
   [ $# != 0 ] || exec nft -f -
   taken=$(udp_sockets "$@")
