@@ -81,6 +81,41 @@ constexpr char kUntilReady[] = "test -e /ready && sleep 1000000; exit 1";
 constexpr char kSlowDatabase[] =
     "volumes: [/data], healthcheck: {test: 'test -e /ready', interval: 2s}";
 
+SCENARIO(Restarts, OnlyACrashLoopWaitsForATimer) {
+  KioskSite s(world);
+  s.stack.product.remote.cni_add.delay = 0s;
+  s.stack.product.remote.runtime_delete.delay = 0s;
+  world.RunFor(30s);
+  // The manifest, the configuration, the pull and the unpacking take 200 ms
+  // each.
+  const io::Instant deployed =
+      s.kiosk
+          .Deploy(Kiosk::Service("web", Kiosk::kForever, "ports: ['8001:80']"),
+                  "--detach")
+          .began;
+  REQUIRE_SOON(s.IsServed(), 5s);
+  EXPECT_NOW(world.now() - deployed < 4 * 200ms + 50ms);
+
+  world.RunFor(15s);
+  Kiosk::Crash(s.latest());
+  world.RunFor(20ms);
+  REQUIRE_NOW(s.starts() == 2);
+  EXPECT_NOW(s.IsServed());
+  for (const io::Duration backoff : {100ms, 200ms}) {
+    const Instance& web = s.latest();
+    Kiosk::Crash(web);
+    EXPECT_NOW(!s.kiosk.ComesBack(web, backoff - 1ms));
+    REQUIRE_NOW(s.kiosk.ComesBack(web, 20ms));
+    world.RunFor(1s);
+  }
+
+  // Each of a few changes to the host's network takes 10 ms.
+  world.RunFor(15s);
+  const io::Instant scaled = s.kiosk.Run("scale kiosk/web 3").began;
+  REQUIRE_SOON(s.starts() == 6, 5s);
+  EXPECT_NOW(s.latest().started - scaled < 100ms);
+}
+
 SCENARIO(Restarts, NeedNoMasterAndOutlastTheAgent) {
   KioskSite s(world);
   if (!s.Deploys("restart: always")) return;
