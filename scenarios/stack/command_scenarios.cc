@@ -180,6 +180,12 @@ SCENARIO(Commands, ACancelledImportDoesNotBlockTheBackupOfItsProject) {
                              .body = "{}"})
                   .ok());
   REQUIRE_NOW(s.Does("volume cancel /kiosk/old"));
+  // A cancellation may be repeated, as after a lost answer.
+  const auto list =
+      s.stack.mesos.Marathon({.target = "/v2/quorate/transfers/kiosk/old"});
+  REQUIRE_NOW(list.ok());
+  EXPECT_NOW(s.Does(absl::StrCat("operations cancel ",
+                                 (*list)["transfers"][0]["id"].AsString())));
   world.RunFor(10s);
   EXPECT_NOW(s.kiosk.Says("volume backup /kiosk", "/kiosk/old is left out"));
   EXPECT_NOW(s.ids.size() == 2);

@@ -82,6 +82,7 @@ absl::Status CancelById(const Call& call, const std::string& id) {
     if (each.id() != id || !IsWithin(each.volume(), call.id)) continue;
     RETURN_IF_ERROR(
         call.caller.Check(rights::Right::kAdminister, each.volume()));
+    if (OperationOf(each).state == "cancelled") return absl::OkStatus();
     if (each.has_finished_at())
       return absl::FailedPreconditionError(id + " has ended");
     call.engine.transfers().Cancel(each);
