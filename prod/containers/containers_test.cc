@@ -12,6 +12,7 @@
 
 #include <climits>
 #include <csignal>
+#include <fstream>
 #include <iostream>
 #include <optional>
 #include <string>
@@ -23,6 +24,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "prod/disk/disk.h"
+#include "prod/local/probe.h"
 
 namespace quorate::prod {
 namespace {
@@ -60,7 +62,8 @@ bool Runs(pid_t pid) {
 class ProcessContainersTest : public testing::Test {
  protected:
   ProcessContainersTest() {
-    std::string name = testing::TempDir() + "/containersXXXXXX";
+    // Not below TEST_TMPDIR, which other users cannot reach.
+    std::string name = "/tmp/containersXXXXXX";
     EXPECT_NE(mkdtemp(name.data()), nullptr);
     directory_ = PosixDisk().RealPath(name).value();
     char self[PATH_MAX] = "";
@@ -227,6 +230,7 @@ TEST_F(ProcessContainersTest, Users) {
     EXPECT_TRUE(absl::IsPermissionDenied(Launch(spec).status()));
     return;
   }
+  if (const auto why = WhySkip("users"); !why.empty()) GTEST_SKIP() << why;
   // The user nobody may not write here, and must not inherit our rights.
   spec.directory = directory_ + "/work";
   ASSERT_TRUE(PosixDisk().MakeDirectories(spec.directory).ok());
@@ -236,9 +240,6 @@ TEST_F(ProcessContainersTest, Users) {
   spec.stdout_path = spec.directory + "/out";
   spec.stderr_path = spec.directory + "/err";
   const auto launched = Launch(spec);
-  if (absl::IsPermissionDenied(launched.status())) {
-    GTEST_SKIP() << "no way to the directory, or no such right, for nobody";
-  }
   ASSERT_TRUE(launched.ok()) << launched.status();
   EXPECT_EQ(Wait("a"), 0);
   EXPECT_EQ(PosixDisk().ReadFile(spec.stdout_path).value(), "65534\n65534\n");
@@ -384,7 +385,8 @@ TEST_F(ProcessContainersTest, ContainersOfADeadLauncherAreFound) {
 }
 
 TEST_F(ProcessContainersTest, OrphansOfADeadLeaderAreKilled) {
-  if (AutogroupOf(getpid()) == "-") GTEST_SKIP() << "no autogroups here";
+  if (std::ifstream("/proc/self/autogroup").peek() == EOF)
+    GTEST_SKIP() << "no autogroups here";
   const Launched launched = StartLauncher({"a", "sleep 1000 & echo $!; wait"});
   const pid_t child = PrintedPid("a");
   Kill(launched.launcher);

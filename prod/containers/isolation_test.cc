@@ -26,6 +26,7 @@
 #include "prod/containers/cgroups/cgroup.h"
 #include "prod/containers/containers.h"
 #include "prod/disk/disk.h"
+#include "prod/local/probe.h"
 #include "prod/runtime/fork_server.h"
 
 namespace quorate::prod {
@@ -63,10 +64,14 @@ class IsolationTest : public testing::TestWithParam<Mode> {
                           .v1_only = GetParam() == Mode::kCgroupsV1Only};
     }
     Restart();
+    if (!options_.cgroups) return;
+    if (const auto why = WhySkip("cgroups"); !why.empty()) GTEST_SKIP() << why;
+    if (options_.cgroups->v1_only &&
+        access("/sys/fs/cgroup/memory/tasks", F_OK) != 0)
+      GTEST_SKIP() << "this host has only cgroup v2";
     const io::IsolationSupport support = containers_->Support();
-    if (options_.cgroups && !(support.cpu && support.memory && support.pids)) {
-      GTEST_SKIP() << support.explanation;
-    }
+    ASSERT_TRUE(support.cpu && support.memory && support.pids)
+        << support.explanation;
   }
 
   void TearDown() override {
@@ -182,9 +187,10 @@ class NamespacesTest : public IsolationTest {
  protected:
   void SetUp() override {
     IsolationTest::SetUp();
-    if (IsSkipped()) return;
+    if (IsSkipped() || HasFatalFailure()) return;
+    if (const auto why = WhySkip("mounts"); !why.empty()) GTEST_SKIP() << why;
     const io::IsolationSupport support = containers_->Support();
-    if (!support.namespaces) GTEST_SKIP() << support.explanation;
+    ASSERT_TRUE(support.namespaces) << support.explanation;
   }
 };
 
@@ -493,9 +499,8 @@ TEST_P(NamespacesTest, ChildrenShareOrEnterTheParentsNamespaces) {
 
 TEST_P(NamespacesTest, SetuidGainsNothingInANamespaceThatTheTaskMade) {
   constexpr char kShow[] = "grep NoNewPrivs /proc/self/status";
-  if (Run(Spec("try", "unshare -Urm echo works; true")).empty()) {
-    GTEST_SKIP() << "no user namespaces";
-  }
+  if (const auto why = WhySkip("user-namespaces"); !why.empty())
+    GTEST_SKIP() << why;
   Start("a", "exec unshare -Urm sh -c 'echo up; exec sleep 1000'");
   EXPECT_TRUE(Await([&] { return Read("a.out") == "up\n"; }));
   EXPECT_EQ(Run(Spec("a.b", kShow, {.enter_parent = true})),

@@ -189,11 +189,10 @@ TEST_P(VolumeTaskContract, ABackupCountsFromItsSealUntilItIsForgotten) {
 }
 
 TEST_P(VolumeTaskContract, ASnapshotHasTheFilesOfItsPause) {
+  if (!why_no_snapshots.empty()) GTEST_SKIP() << why_no_snapshots;
   const Variables copy = {{"VOLUME_COPIES", Path("copies/data") + "\n"}};
   Fill("data", kRows);
-  const absl::Status ahead = Do("copy_ahead", {"data"}, copy).status();
-  if (absl::IsUnimplemented(ahead)) GTEST_SKIP() << ahead;
-  ASSERT_EQ(ahead, absl::OkStatus());
+  ASSERT_EQ(Do("copy_ahead", {"data"}, copy).status(), absl::OkStatus());
   Fill("data", kLaterRows);
   ASSERT_EQ(Outcome(Do("snapshot", {"data"}, copy)), kDone);
   Fill("data", {{"rows", "after the pause"}});

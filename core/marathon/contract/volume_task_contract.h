@@ -18,6 +18,10 @@ namespace quorate::marathon {
 // All tasks run on the machine of process 0. A volume is a directory there, and
 // is named as that directory is.
 class VolumeTaskContract : public io::contract::ContractTest {
+ public:
+  // Set by a world whose machine lacks a right that snapshots need.
+  static inline std::string why_no_snapshots;
+
  protected:
   // The content of each file, by its relative path.
   using Files = std::map<std::string, std::string>;

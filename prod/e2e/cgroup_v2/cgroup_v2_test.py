@@ -81,8 +81,9 @@ class CgroupV2Test(unittest.TestCase):
             machine.install(RUNFILES / "prod" / name, "/usr/sbin/" + name)
         machine.install(RUNFILES / "prod/containers/isolation_test",
                         "/test/isolation_test")
-        machine.install(RUNFILES / "prod/mesos-containerizer",
-                        "/test/prod/mesos-containerizer")
+        for path in "prod/mesos-containerizer", "prod/local/probe.sh":
+            machine.install(RUNFILES / path, "/test/" + path)
+        machine.install("/bin/bash", "/usr/bin/bash")
         machine.install("/usr/bin/du", "/usr/bin/du")  # Not that of BusyBox.
         for unit in UNITS.glob("*.service"):
             machine.write("/etc/systemd/system/" + unit.name, unit.read_text())

@@ -3,6 +3,7 @@ import base64
 import concurrent.futures
 import json
 import signal
+import subprocess
 
 from prod.e2e.harness import rights
 from prod.e2e.harness.client import PROGRAMS
@@ -379,7 +380,9 @@ class PersistentRuntimeDirectoryTest(SecuredClusterTest):
         self.assertEqual(put("fuller/0").status, 200)
 
     def test_a_variable_is_delivered_and_a_volume_is_refused(self):
-        if (self.folder / "agent1/run/held-secrets").exists():
+        if subprocess.check_output(
+                ["stat", "-f", "--printf=%T", self.folder / "agent1/run"]
+        ) in (b"tmpfs", b"ramfs"):
             self.skipTest("/tmp is in memory")
         self.assertEqual(self.ask(self.master, "/secrets/shop/db", self.admin,
                                   "PUT", VALUE).status, 200)
