@@ -3,14 +3,18 @@
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <vector>
 
 namespace quorate::prod {
 namespace {
 
 TEST(Sockets, AListenerForIpv6AloneDoesNotCount) {
+  if (syscall(SYS_pidfd_getfd, -1, 0, 0) < 0 && errno != EBADF)
+    GTEST_SKIP() << "this machine forbids pidfd_getfd";
   for (const int only_ipv6 : {0, 1}) {
     const int fd = socket(AF_INET6, SOCK_STREAM, 0);
     if (fd < 0) GTEST_SKIP() << "this kernel has no IPv6";

@@ -7,8 +7,8 @@
 set -uo pipefail
 PATH=$PATH:/usr/sbin:/sbin
 
-readonly RIGHTS=(users user-namespaces mounts cgroups networks containers cluster-network)
-declare -rA BITS=([CAP_SETUID]=7 [CAP_NET_ADMIN]=12 [CAP_SYS_ADMIN]=21)
+readonly RIGHTS=(users tracing user-namespaces mounts cgroups networks containers cluster-network)
+declare -rA BITS=([CAP_SETUID]=7 [CAP_NET_ADMIN]=12 [CAP_SYS_PTRACE]=19 [CAP_SYS_ADMIN]=21)
 
 lack() {
   echo "$*"
@@ -31,6 +31,9 @@ trial() {
 
 # Running a task as another user.
 right_users() { capability CAP_SETUID; }
+
+# Looking into the processes of another user, as `mesos exec` does.
+right_tracing() { capability CAP_SYS_PTRACE; }
 
 right_user-namespaces() {
   trial "user namespaces are forbidden" \

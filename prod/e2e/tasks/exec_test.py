@@ -11,6 +11,7 @@ import subprocess
 import termios
 import unittest
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.framework import get_json, read_record
 from prod.e2e.harness.harness import await_true
 from prod.e2e.tasks.task_cluster import TaskTest, task
@@ -37,7 +38,7 @@ def stdin(data):
 
 class CommandTest(TaskTest):
     def test_streams_status_and_environment(self):
-        user = "nobody" if os.geteuid() == 0 else None
+        user = "nobody" if rights.has("tracing") else None
         self.start(task("web.1", "echo out; echo err >&2; touch up; sleep 100",
                         [{"name": "COLOR", "value": "blue"}]),
                    flags=("--user=" + user,) if user else ())

@@ -9,6 +9,7 @@ import time
 import unittest
 import urllib.request
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import await_true, free_base_port
 from prod.e2e.tasks.task_cluster import AWAIT_GO, TaskTest, health_check, task
 
@@ -53,7 +54,7 @@ class StandIn(TaskTest):
     def start_checked(self, name, script):
         checked = task(name, SERVE + script, health_check=health_check(
             type="COMMAND", command={"value": CHECK}))
-        if os.geteuid() == 0:
+        if rights.has("tracing"):
             checked["command"]["user"] = "nobody"
         run = self.start(checked)
         self.await_check(name)
