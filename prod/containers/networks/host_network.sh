@@ -381,7 +381,6 @@ udp_sockets() {
     ip != "*" && ip != "0.0.0.0" { print part[n], "ip daddr", ip; next }
     { print part[n] (n == 3 ? " iifname \"" part[2] "\"" : "") }' | sort -u
 }
-
 spare_sockets() { sed -n "s/..*/add rule ip $table host_sockets udp dport & accept/p"; }
 
 # Spares the sockets on the given UDP ports in the transaction that publishes them.
