@@ -103,11 +103,13 @@ class RandomAccess final : public leveldb::RandomAccessFile {
 class Writable final : public leveldb::WritableFile {
  public:
   Writable(LevelDbEnv::Errors& errors, io::Disk& disk, std::string directory,
-           std::unique_ptr<io::File> file, uint64_t size)
+           std::unique_ptr<io::File> file, uint64_t size,
+           uint64_t sync_bytes = 0)
       : errors_(errors),
         disk_(disk),
         directory_(std::move(directory)),
         file_(std::move(file)),
+        sync_bytes_(sync_bytes),
         written_(size) {}
 
   leveldb::Status Append(const leveldb::Slice& data) override {
@@ -120,7 +122,11 @@ class Writable final : public leveldb::WritableFile {
     if (!status.ok()) return errors_.Report(status);
     written_ += buffer_.size();
     buffer_.clear();
-    return leveldb::Status::OK();
+    if (sync_bytes_ == 0 || written_ - synced_ < sync_bytes_) {
+      return leveldb::Status::OK();
+    }
+    synced_ = written_;
+    return errors_.Report(file_->Sync());
   }
 
   leveldb::Status Sync() override {
@@ -146,7 +152,9 @@ class Writable final : public leveldb::WritableFile {
   io::Disk& disk_;
   const std::string directory_;
   std::unique_ptr<io::File> file_;
+  const uint64_t sync_bytes_;
   uint64_t written_;
+  uint64_t synced_ = 0;
   std::string buffer_;
   bool entry_synced_ = false;
 };
@@ -247,7 +255,8 @@ leveldb::Status LevelDbEnv::NewWritableFile(const std::string& path,
   auto file = disk_.Open(path, io::Disk::Mode::kCreateEmpty);
   if (!file.ok()) return Report(file.status());
   made_.push_back(path);
-  *result = new Writable(errors_, disk_, ParentOf(path), *std::move(file), 0);
+  *result = new Writable(errors_, disk_, ParentOf(path), *std::move(file), 0,
+                         absl::EndsWith(path, ".ldb") ? table_sync_bytes_ : 0);
   return leveldb::Status::OK();
 }
 

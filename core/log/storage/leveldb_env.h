@@ -43,6 +43,9 @@ class LevelDbEnv final : public leveldb::Env {
 
   explicit LevelDbEnv(io::Disk& disk) : disk_(disk) {}
 
+  // A table is synced whenever it has grown by this much; 0 means never.
+  void set_table_sync_bytes(uint64_t bytes) { table_sync_bytes_ = bytes; }
+
   // Must be called before a database is opened.
   void Begin();
   // Removes the files that a failed Open created. Nothing refers to them, and
@@ -101,6 +104,7 @@ class LevelDbEnv final : public leveldb::Env {
   std::deque<std::function<void()>> scheduled_;
   // Files made since Begin, and since CURRENT was replaced.
   std::vector<std::string> made_;
+  uint64_t table_sync_bytes_ = 0;
 };
 
 }  // namespace quorate::log

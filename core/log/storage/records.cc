@@ -28,6 +28,8 @@ constexpr size_t kIdBytes = 16;
 constexpr size_t kRecordHeaderBytes = 4 + 1 + kIdBytes + 8 + 8 + kIdBytes;
 constexpr size_t kMemtableBytes = 8 << 20;
 constexpr size_t kTableBlockBytes = 32 << 10;
+// A checkpoint of fewer bursts is not worth a table of its own.
+constexpr uint64_t kBurstsPerTable = 4;
 constexpr size_t kCopyBatchBytes = 1 << 20;
 // Truncated records are worth a rewrite when they are this much, and more than
 // what is left.
@@ -489,6 +491,7 @@ absl::Status Records::Absorb(const std::vector<LearnedEntry>& entries) {
                  learned.ballot, learned.entry.get(), "", &scratch_);
     batch.Put(KeyOf(learned.position), scratch_);
   }
+  absorbed_bytes_ += batch.ApproximateSize();
   return Outcome(Write(*db_, {}, &batch));
 }
 
@@ -503,6 +506,15 @@ bool Records::IsLearned(uint64_t position) {
 
 absl::Status Records::Checkpoint(const std::map<uint64_t, Slot>& unsettled) {
   if (db_ == nullptr) return Outcome(Closed());
+  // Syncing a long log of LevelDB would delay votes, so its entries go into a
+  // table now, as they would later. A write without a batch does that. If the
+  // table cannot be written, the write below fails. A disk that was just full
+  // may lack the space for a table, and only syncs.
+  const bool was_full = std::exchange(reopened_, false);
+  const uint64_t bytes = std::exchange(absorbed_bytes_, 0);
+  if (!was_full && burst_bytes_ > 0 && bytes > kBurstsPerTable * burst_bytes_) {
+    RETURN_IF_ERROR(Outcome(Write(*db_, {}, nullptr)));
+  }
   leveldb::WriteBatch batch;
   for (const auto& [position, slot] : unsettled) {
     // What was a vote when the checkpoint began may have been learned since.
@@ -639,6 +651,7 @@ absl::Status Records::Rewrite(uint64_t begin, uint64_t end) {
 }
 
 absl::Status Records::Reopen() {
+  reopened_ = true;
   CloseDb();
   unopened_ = Open();
   return Outcome(unopened_);

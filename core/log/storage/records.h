@@ -48,6 +48,12 @@ class Records {
     cluster_id_ = std::move(cluster_id);
   }
 
+  // As in Storage::Options.
+  void set_burst_bytes(uint64_t bytes) {
+    burst_bytes_ = bytes;
+    env_.set_table_sync_bytes(bytes);
+  }
+
   // For a disk that is known to fail: unreadable records count as damaged, and
   // records that cannot be stored are dropped.
   void set_tolerant() { tolerant_ = true; }
@@ -104,6 +110,10 @@ class Records {
   absl::Status unopened_;  // Why db_ is null, after an attempt to open it.
   std::string scratch_;
   bool tolerant_ = false;
+  uint64_t burst_bytes_ = 0;
+  // What has happened since the last checkpoint.
+  uint64_t absorbed_bytes_ = 0;
+  bool reopened_ = false;
 };
 
 }  // namespace quorate::log

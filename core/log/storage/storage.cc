@@ -266,6 +266,8 @@ absl::Status DiskStorage::OpenRecords(Records::Contents* contents) {
     status = loaded.status();
     if (status.ok()) *contents = *std::move(loaded);
   }
+  // Recovery needed no limit, because no vote competed with it for the disk.
+  records_->set_burst_bytes(options_.burst_bytes);
   if (failing_) records_->set_tolerant();
   if (status.ok() || !Outcome(status).ok()) return status;
   LOG(ERROR) << "the records cannot be read: " << status;

@@ -49,6 +49,9 @@ class Storage {
     // If set, it becomes SuperblockProto.address.
     std::string address = {};
     int64_t now_seconds = 0;  // For SuperblockProto.moved_at.
+    // A vote's sync waits for whatever the disk is writing, so the records are
+    // synced in bursts of about this size. 0 sets no limit.
+    uint64_t burst_bytes = 512 << 10;
   };
 
   // Opens the storage and durably increments the incarnation. Returns

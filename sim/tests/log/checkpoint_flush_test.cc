@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <vector>
@@ -25,7 +26,8 @@ struct Attempt {
 };
 
 // Fills the memtable, then fails the checkpoint's n-th disk call.
-Attempt CheckpointWithFailure(sim::FileSystem& files, uint64_t n) {
+Attempt CheckpointWithFailure(sim::FileSystem& files, uint64_t n,
+                              size_t entry_bytes, uint64_t burst_bytes) {
   WatchedDisk disk(files);
   EXPECT_TRUE(disk.disk().MakeDirectories(kLogDirectory).ok());
   for (const char* parent : {"/", "/var", "/var/lib"}) {
@@ -33,7 +35,8 @@ Attempt CheckpointWithFailure(sim::FileSystem& files, uint64_t n) {
   }
   Records records(disk.disk(), kLogDirectory, kCluster);
   EXPECT_TRUE(records.Open().ok());
-  const Entry entry = EntryOf(std::string(kEntryBytes, 'x'));
+  records.set_burst_bytes(burst_bytes);
+  const Entry entry = EntryOf(std::string(entry_bytes, 'x'));
   std::vector<LearnedEntry> learned;
   for (uint64_t position = 0; position < kEntries; ++position) {
     learned.push_back({position, {1, kMe}, entry});
@@ -52,12 +55,12 @@ Attempt CheckpointWithFailure(sim::FileSystem& files, uint64_t n) {
   return attempt;
 }
 
-TEST(Checkpoint, SucceedsOnlyIfEarlierEntriesSurviveAPowerLoss) {
+void FailEachCall(size_t entry_bytes, uint64_t burst_bytes) {
   int refused = 0;
   Attempt attempt{.call_failed = true};
   for (uint64_t call = 1; attempt.call_failed; ++call) {
     sim::FileSystem files;
-    attempt = CheckpointWithFailure(files, call);
+    attempt = CheckpointWithFailure(files, call, entry_bytes, burst_bytes);
     if (!attempt.checkpoint.ok()) {
       ++refused;
       continue;
@@ -74,6 +77,39 @@ TEST(Checkpoint, SucceedsOnlyIfEarlierEntriesSurviveAPowerLoss) {
   EXPECT_TRUE(attempt.checkpoint.ok()) << attempt.checkpoint;
   // More calls than the checkpoint's own write has: the flush was reached.
   EXPECT_GT(refused, 10);
+}
+
+TEST(Checkpoint, SucceedsOnlyIfEarlierEntriesSurviveAPowerLoss) {
+  FailEachCall(kEntryBytes, /*burst_bytes=*/0);
+}
+
+TEST(Checkpoint, FailsIfAnyBurstOfItsTableFails) {
+  FailEachCall(/*entry_bytes=*/32 << 10, /*burst_bytes=*/32 << 10);
+}
+
+TEST(Checkpoint, WritesATableInBursts) {
+  sim::FileSystem files;
+  WatchedDisk disk(files);
+  const Storage::Options options = SmallOptions();
+  const auto storage = Storage::Open(disk.disk(), options);
+  ASSERT_TRUE(storage.ok()) << storage.status();
+  const Entry entry = EntryOf(std::string(64 << 10, 'x'));
+  for (uint64_t position = 0; position < 48; ++position) {
+    ASSERT_TRUE((*storage)->Absorb({{position, {1, kMe}, entry}}).ok());
+  }
+  uint64_t most_unsynced = 0;
+  disk.on_call = [&] {
+    uint64_t unsynced = 0;
+    for (const auto& risk : files.ListAtRisk()) {
+      if (risk.path.ends_with(".ldb")) unsynced += risk.bytes;
+    }
+    most_unsynced = std::max(most_unsynced, unsynced);
+    return absl::OkStatus();
+  };
+  EXPECT_TRUE((*storage)->Checkpoint({}).ok());
+  disk.on_call = nullptr;
+  EXPECT_GE(most_unsynced, options.burst_bytes);
+  EXPECT_LT(most_unsynced, 2 * options.burst_bytes);
 }
 
 }  // namespace

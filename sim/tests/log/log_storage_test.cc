@@ -144,19 +144,29 @@ class Explorer {
   uint64_t points_ = 0;
 };
 
-TEST(Storage, AnyStateThatAPowerLossLeavesIsWhole) {
+void ExplorePowerLosses(const Storage::Options& options) {
   FileSystem files;
   WatchedDisk disk(files);
   Memory memory;
   Explorer explorer(files, memory);
   explorer.again_every = 4001;
   disk.on_call = [&explorer] { return explorer.OnCall(); };
-  const absl::Status lived = RunWorkload(disk.disk(), SmallOptions(), &memory);
+  const absl::Status lived = RunWorkload(disk.disk(), options, &memory);
   EXPECT_TRUE(lived.ok()) << lived;
   printf("%d states at %d points of %d calls\n",
          static_cast<int>(explorer.states()),
          static_cast<int>(explorer.points()), static_cast<int>(disk.calls()));
   EXPECT_GT(explorer.states(), 30000u);
+}
+
+TEST(Storage, AnyStateThatAPowerLossLeavesIsWhole) {
+  ExplorePowerLosses(SmallOptions());
+}
+
+TEST(Storage, AnyStateIsWholeIfCheckpointsWriteTablesInBursts) {
+  Storage::Options options = SmallOptions();
+  options.burst_bytes = 1 << 10;
+  ExplorePowerLosses(options);
 }
 
 TEST(Storage, KeepsWhatItAcknowledged) {
