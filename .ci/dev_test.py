@@ -142,6 +142,14 @@ class SkipsTest(DevTest):
         self.assertEqual(calls[-1], "--expected-skips=.ci/expected_skips.txt")
         self.assertEqual(done.returncode, 1)
 
+    def test_a_program_that_gets_installed_is_no_missing_right(self):
+        done, calls = self.run_dev(command="test //a:b", stubs={
+            "prod/local/probe.sh":
+                "grep -q install calls || echo cluster-network: no nft",
+            "bin/python3": 'shift 2; echo "$*" >> calls; exit 1'})
+        self.assertNotIn("skipped", done.stderr)
+        self.assertEqual(calls[-1], "--list //a:b")
+
 
 class DownloadsTest(DevTest):
     def run_tests(self, arguments: str, listed: str,
