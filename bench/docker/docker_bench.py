@@ -20,7 +20,7 @@ import uuid
 from collections.abc import Callable
 from typing import Any
 
-from bench.docker import growth, systems, wakeups
+from bench.docker import growth, systems, timeline, wakeups
 from bench.figures import Rows, by_turns, markdown
 from prod.e2e.formats import released
 from prod.e2e.harness import hosts
@@ -237,6 +237,9 @@ def parse() -> argparse.Namespace:
                              "after so many deployments and job runs")
     parser.add_argument("--wakeups", action="store_true",
                         help="instead measures each program of an empty host")
+    parser.add_argument("--trace", type=pathlib.Path, metavar="/PATH",
+                        help="instead writes a trace for Perfetto of a first "
+                             "deployment, a killed container and scaling")
     return parser.parse_args()
 
 
@@ -278,6 +281,9 @@ def main() -> None:
     flags = parse()
     if flags.wakeups:
         wakeups.measure(flags.seconds)
+        return
+    if flags.trace:
+        timeline.measure(flags.trace)
         return
     if flags.growth:
         growth.measure(sorted(flags.growth))
