@@ -83,8 +83,9 @@ def measure_command(mesos: Client, port: int, folder: pathlib.Path) -> None:
         print(f"--since on {size} MB: {took * 1e3:.0f} ms")
     for count in (15, 150):
         start(port, f"of{count}", count, "echo one line")
-        took = fastest(mesos, f"logs -t of{count}", count)
-        print(f"{count} services: {took * 1e3:.0f} ms")
+        for order, command in ("by time", "logs -t"), ("by service", "logs"):
+            took = fastest(mesos, f"{command} of{count}", count)
+            print(f"{count} services, {order}: {took * 1e3:.0f} ms")
 
 
 def main() -> None:

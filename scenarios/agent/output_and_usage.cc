@@ -90,7 +90,10 @@ void CheckMergedLogs(sim::AgentWorld& w, io::Random& random) {
   if (random.Below(2) == 0) options.search = "pANIC";
   std::optional<uint64_t> tail;
   if (random.Below(2) == 0) tail = random.Below(500);
-  TimedLines expected;
+  // In a quarter of the runs, each task is a section of its own.
+  const bool separates = !options.since_ms && !options.until_ms;
+  std::map<size_t, TimedLines> sections;
+  std::map<std::string, int> requests;
   std::vector<std::pair<const int64_t, std::string>> seen;
   std::map<std::string, absl::Status> results;
   io::Environment& environment = w.master().environment();
@@ -98,6 +101,7 @@ void CheckMergedLogs(sim::AgentWorld& w, io::Random& random) {
                         {[] {}, [](const std::string&) {}});
   for (int i = 0; i <= kLoggingTasks; ++i) {
     const std::string id = absl::StrCat("log", i);
+    const size_t section = separates ? i : 0;
     cli::FoundTask task{.agent = w.options.bind};
     task.task.mutable_task_id()->set_value(id);
     *task.task.mutable_framework_id() = w.Framework().id();
@@ -109,12 +113,16 @@ void CheckMergedLogs(sim::AgentWorld& w, io::Random& random) {
         return w.world.Fail(id + " does not start");
       for (const char* stream : {"stdout", "stderr"})
         SelectLines(WriteRandomLog(w, random, id, stream), options, tail,
-                    expected);
+                    sections[section]);
     }
     merger.Add({.environment = &environment,
                 .place = task,
                 .tail = tail,
-                .authorization = [] { return ""; },
+                .authorization =
+                    [&, id] {
+                      ++requests[id];
+                      return "";
+                    },
                 .on_lines =
                     [&](auto, const cli::LogMerger::Lines& lines) {
                       for (const auto line :
@@ -122,15 +130,27 @@ void CheckMergedLogs(sim::AgentWorld& w, io::Random& random) {
                         seen.emplace_back(lines.time_ms,
                                           absl::StrCat(line, "\n"));
                     },
-                .on_done = [&, id](const auto& end) { results[id] = end; }});
+                .on_done = [&, id](const auto& end) { results[id] = end; },
+                .section = section});
   }
   for (int i = 0; i < 100 && results.size() <= kLoggingTasks; ++i) {
+    const size_t shown = results.size();
+    if (separates) merger.ShowSection(shown);
     merger.Resume();
     w.world.RunFor(1s);
+    if (separates && results.size() > shown + 1)
+      return w.world.Fail("a section of the logs ends before it is shown");
+    if (results.contains("log0") && results["log0"].ok() &&
+        requests["log1"] == 0)
+      return w.world.Fail("the logs are asked for one after another");
   }
   if (results.size() <= kLoggingTasks || !results["log0"].ok() ||
       !results["log1"].ok() || results["log2"].ok())
     return w.world.Fail("the logs end wrongly: " + results["log0"].ToString());
+  decltype(seen) expected;
+  for (const auto& [section, lines] : sections) {
+    for (const auto& line : lines) expected.push_back(line);
+  }
   if (!std::ranges::equal(seen, expected))
     w.world.Fail(absl::StrCat("the merged logs differ: ", seen.size(),
                               " lines for ", expected.size()));

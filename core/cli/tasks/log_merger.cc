@@ -113,6 +113,11 @@ void LogMerger::Resume() {
   Advance();
 }
 
+void LogMerger::ShowSection(size_t section) {
+  section_ = section;
+  is_paused_ = true;
+}
+
 void LogMerger::OnTaskEnded(const std::string& task_id) {
   for (Task& task : tasks_) {
     const std::string& id =
@@ -242,8 +247,15 @@ void LogMerger::OnFailure(Host& host, bool is_state,
   host.is_busy = false;
   host.failing_since.reset();
   Fail(task, status == 410 ? absl::NotFoundError(error.message()) : error);
+  if (!is_silent) return;
   // The other tasks of a silent host would each wait for the same timeout.
-  while (is_silent && !host.queue.empty()) Fail(*host.queue[0]->task, error);
+  while (!host.queue.empty()) Fail(*host.queue[0]->task, error);
+  for (Task& later : tasks_) {
+    if (later.host == &host && later.source.section > section_ &&
+        std::ranges::count(later.cursors, Cursor::State::kBehind,
+                           &Cursor::state) > 0)
+      Fail(later, error);
+  }
 }
 
 absl::Status LogMerger::OnAgentState(Host& host, const std::string& body) {
@@ -326,6 +338,7 @@ void LogMerger::Fail(Task& task, const absl::Status& error) {
 void LogMerger::Advance() {
   const auto end_tasks = [this] {
     tasks_.remove_if([this](const Task& task) {
+      if (task.source.section > section_) return false;
       for (const Cursor& cursor : task.cursors) {
         if (cursor.state != Cursor::State::kEnded || !cursor.lines.empty())
           return false;
@@ -359,8 +372,10 @@ void LogMerger::Emit() {
   std::vector<Cursor*> ready;
   for (Task& task : tasks_) {
     for (Cursor& cursor : task.cursors) {
+      // Later sections are awaited too, or a pager could make them time out.
       if (is_awaited(cursor)) return;
-      if (!cursor.lines.empty()) ready.push_back(&cursor);
+      if (!cursor.lines.empty() && task.source.section <= section_)
+        ready.push_back(&cursor);
     }
   }
   using Head = std::pair<int64_t, size_t>;  // A time, and a place in `ready`.

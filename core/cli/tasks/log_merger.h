@@ -69,6 +69,9 @@ class LogMerger {
     // The last callback. Unimplemented means that a server is of release 3.2 or
     // earlier, and NotFound that the task has no sandbox.
     std::function<void(const absl::Status&)> on_done;
+    // A source of a later section is asked for its first pages at once, but
+    // its lines and its end wait for ShowSection.
+    size_t section = 0;
   };
 
   // `clock` outlives the merger. No callback may call it.
@@ -80,6 +83,8 @@ class LogMerger {
   // order.
   void Add(Source source);
   void Resume();
+  // From the next Resume, also passes on the sections up to this one.
+  void ShowSection(size_t section);
   // Reads what is left of the task's output, and ends its source.
   void OnTaskEnded(const std::string& task_id);
 
@@ -111,6 +116,7 @@ class LogMerger {
   const Callbacks callbacks_;
   std::list<Task> tasks_;
   std::map<std::string, std::unique_ptr<Host>> hosts_;
+  size_t section_ = 0;
   bool is_paused_ = true;
   bool will_poll_ = false;
   io::Timer poll_;

@@ -299,14 +299,20 @@ class LogsCommand {
   // `tasks` are those of `selection` to begin with.
   void CopyTasks(const std::vector<cli::TaskSummary>& tasks,
                  const cli::Selection& selection) {
+    size_t last = 0;
     for (size_t i = 0; i < tasks.size(); ++i) {
-      Start(tasks[i], tail_);
-      if (SeparatesServices() && i + 1 < tasks.size() &&
-          cli::OriginOf(tasks[i + 1].id).owner !=
+      if (SeparatesServices() && i > 0 &&
+          cli::OriginOf(tasks[i - 1].id).owner !=
               cli::OriginOf(tasks[i].id).owner)
-        AwaitCopies();
+        ++last;
+      Start(tasks[i], tail_, last);
     }
     AwaitCopies();
+    while (section_ < last) {
+      merger_->ShowSection(++section_);
+      for (const Copy& copy : copies_) Announce(copy);
+      AwaitCopies();
+    }
     // A prefix may come to match other tasks.
     if (owner_.empty() && !tasks.empty()) query_.task = tasks.front().id;
     for (const cli::TaskSummary& task : selection.tasks) {
@@ -329,6 +335,7 @@ class LogsCommand {
     cli::TaskSummary task;
     LogsOutput::Origin origin;
     std::optional<uint64_t> tail;
+    size_t section = 0;
     // A server of 3.2 or earlier has only plain files, which `reader` copies.
     bool is_plain = false;
     std::optional<cli::LogReader> reader;
@@ -432,18 +439,26 @@ class LogsCommand {
     }
   }
 
-  void Start(const cli::TaskSummary& task, std::optional<uint64_t> tail) {
+  void Start(const cli::TaskSummary& task, std::optional<uint64_t> tail,
+             size_t section = 0) {
     if ((follow_ && IsStarting(task)) || !seen_.insert(task.id).second) return;
+    Copy& copy = copies_.emplace_back();
+    copy.task = task;
+    copy.tail = tail;
+    copy.section = section;
+    Announce(copy);
+    Read(copy);
+  }
+
+  void Announce(const Copy& copy) {
+    if (copy.section != section_) return;
+    const cli::TaskSummary& task = copy.task;
     // A person sees in the prefixes which instances there are.
     const bool is_evident = prefixes_ && session_.ShowsToPerson() &&
                             task.state == mesos::v1::TASK_RUNNING;
     if ((!owner_.empty() || task.id != query_.task) && !is_evident &&
         !filters())
       session_.Note(cli::commands::TaskSentence(session_, task));
-    Copy& copy = copies_.emplace_back();
-    copy.task = task;
-    copy.tail = tail;
-    Read(copy);
   }
 
   // "[web 1a2b3c4d node7] ".
@@ -492,7 +507,8 @@ class LogsCommand {
                         Stream stream,
                         const auto& lines) { OnLines(copy, stream, lines); },
         .on_done =
-            [&copy](const absl::Status& status) { copy.result = status; }};
+            [&copy](const absl::Status& status) { copy.result = status; },
+        .section = copy.section};
     if (task.location) {
       const absl::StatusOr<AgentLogin*> login = LogInAt(task.agent_id);
       if (!login.ok()) {
@@ -611,18 +627,18 @@ class LogsCommand {
   }
 
   // Removes the copies that are done, lets the merger go on, and returns
-  // whether any copy remains.
+  // whether any copy of the current section remains.
   bool Reap() {
-    const auto is_done = [](const Copy& copy) {
-      return copy.result.has_value();
+    const auto is_done = [this](const Copy& copy) {
+      return copy.result && copy.section == section_;
     };
     do {
       while (std::ranges::any_of(copies_, is_done))
         copies_.remove_if(
-            [&](Copy& copy) { return copy.result && Finish(copy); });
+            [&](Copy& copy) { return is_done(copy) && Finish(copy); });
       merger_->Resume();
     } while (std::ranges::any_of(copies_, is_done));
-    return !copies_.empty();
+    return !copies_.empty() && copies_.front().section == section_;
   }
 
   // Looks for new tasks. The pause keeps that to a tenth of the server's time.
@@ -691,7 +707,8 @@ class LogsCommand {
   std::map<std::string, absl::Status> login_errors_;
   std::set<std::string> estimated_;  // Tasks whose lack of times was noted.
   std::optional<LogsOutput> output_;
-  std::list<Copy> copies_;
+  std::list<Copy> copies_;  // In the order of their sections.
+  size_t section_ = 0;      // The service being shown, if they are separated.
   std::optional<cli::LogMerger> merger_;
   int failures_ = 0;
 };

@@ -49,12 +49,12 @@ class OutputTest(unittest.TestCase):
         await_true("the master knows Marathon", lambda: self.mesos.run(
             "apps", status=None).returncode == 0)
 
-    def deploy(self, name, rack, script):
+    def deploy(self, name, rack, script, **labels):
         self.mesos("deploy -", stdin={
             "id": name, "cmd": script + "; exec sleep 600", "cpus": 0.1,
             "env": {"MESOS_TASK_ID": "another"},
             "mem": 64, "constraints": [["rack", "CLUSTER", rack]],
-            "labels": {"QUORATE_DEPLOY_MIN_UPTIME_SECONDS": "2"}})
+            "labels": {"QUORATE_DEPLOY_MIN_UPTIME_SECONDS": "2", **labels}})
 
     def test_lines_are_merged_by_time_and_filtered(self):
         self.deploy("/shop/web", "r1", TALK)
@@ -105,6 +105,15 @@ class OutputTest(unittest.TestCase):
             self.assertIn("are missing; --timeout", notes)
             self.assertNotIn("cannot read", notes)
         self.assertEqual(logs.returncode, 1)
+
+    def test_services_follow_each_other_in_a_pipe(self):
+        for name, rack in ("web", "r1"), ("db", "r2"):
+            self.deploy("/shop/" + name, rack, "echo one; printf two",
+                        QUORATE_COMPOSE_SERVICE=name)
+        part = r"mesos: .*\n\[{0} .*\] one\n\[{0} .*\] two\n"
+        for mesos in self.mesos, self.relayed:
+            self.assertRegex(mesos("logs shop"),
+                             part.format("db") + part.format("web"))
 
     def start(self, words):
         command = self.enterContext(subprocess.Popen(
