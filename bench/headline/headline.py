@@ -51,7 +51,8 @@ def publish(samples: pathlib.Path, docs: pathlib.Path) -> None:
                        report.table(saved["rows"], PREVIOUS)]
     if not rows:
         sys.exit(f"{samples} has no samples; measure a part first")
-    losses = "\n".join(report.losses(rows)) or "No row is, beyond the noise."
+    losses = "\n".join(report.losses(rows)) or (
+        f"No rival is ahead throughout {report.MIN_ROUNDS} or more rounds.")
     text = "\n\n".join([*tables, "### Where Quorate is behind", losses])
     print(text)
     page = docs / "performance.md"
