@@ -188,6 +188,16 @@ void AddDeviceCalls(const Rows& removed, const Rows& added,
   AddCall("loopback", KeyLines(added, kLoopback), calls);
 }
 
+// These rules have their own transaction, because a kernel may lack them.
+void AddBridgeCall(const HostConfig& config, const Rows& removed,
+                   const Rows& added, std::vector<io::HostCall>& calls) {
+  if (const auto rules = added.find({kBridgeRules, ""}); rules != added.end()) {
+    AddCall("bridge_rules", rules->second, calls);
+  } else if (removed.contains({kBridgeRules, ""})) {
+    AddCall("bridge_rules", RenderBridgeRules(config, {}), calls);
+  }
+}
+
 std::string EndedFlows(const Rows& removed, const Rows& added) {
   return KeyLines(removed, kServiceFlows) + KeyLines(removed, kPortFlows) +
          KeyLines(added, kPortFlows);
@@ -415,9 +425,6 @@ std::string HostPlan::RenderRules(const HostConfig& config, const Rows& removed,
   const std::string table = absl::StrCat(" ip ", config.table(), " ");
   std::string text =
       Lines(added, kRestrictions, [](auto&, auto& rules) { return rules; });
-  if (removed.contains({kBridgeRules, ""}))
-    text += RenderBridgeRules(config, {});
-  text += Lines(added, kBridgeRules, [](auto&, auto& rules) { return rules; });
   for (const auto& [id, value] : removed) {
     if (!id.first.starts_with('@')) continue;
     absl::StrAppend(&text, "delete element", table, id.first.substr(1), " { ",
@@ -443,6 +450,7 @@ std::vector<io::HostCall> HostPlan::TakeChanges(const HostConfig& config) {
   const auto [removed, added] = Refresh(config);
   std::vector<io::HostCall> calls;
   AddDeviceCalls(removed, added, calls);
+  AddBridgeCall(config, removed, added, calls);
   if (std::string rules = RenderRules(config, removed, added); !rules.empty())
     calls.push_back({"rules", PublishedPortsIn(added), std::move(rules)});
   AddConnectionCalls(removed, added, calls);
@@ -459,9 +467,10 @@ std::vector<io::HostCall> HostPlan::TakeAll(const HostConfig& config) {
   for (const auto& [owner, rows] : rows_) all.insert(rows.begin(), rows.end());
   chains_ = {"0"};
   std::vector<io::HostCall> calls = {
-      {"up", DeviceArguments(config), RenderGuard(config)},
-      {"rules", PublishedPortsIn(all),
-       RenderChains(config) + RenderRules(config, {}, all)}};
+      {"up", DeviceArguments(config), RenderGuard(config)}};
+  AddBridgeCall(config, removed, all, calls);
+  calls.push_back({"rules", PublishedPortsIn(all),
+                   RenderChains(config) + RenderRules(config, {}, all)});
   AddDeviceCalls({}, all, calls);
   AddCall("resolver", RecordLines(all), calls);
   AddConnectionCalls(removed, all, calls);

@@ -56,6 +56,13 @@ class RoutingTest : public testing::Test {
   std::map<std::string, std::string> inputs_;  // By action.
 };
 
+TEST_F(RoutingTest, TheOtherRulesNeedNoBridgeSupportInTheKernel) {
+  plan_.GuardBridgePorts("a", {{"veth1", kNear}});
+  Publish({kFar});
+  EXPECT_THAT(inputs_["bridge_rules"], HasSubstr("veth1"));
+  EXPECT_THAT(inputs_["rules"], Not(HasSubstr("table bridge")));
+}
+
 TEST_F(RoutingTest, OnlyASingleServiceCallsFromItsAddress) {
   Update update;
   Membership membership = MembershipOf(std::vector<std::string>{"/shop"});

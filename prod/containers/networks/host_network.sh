@@ -82,7 +82,7 @@ remove() {
   ! nft list tables | grep -qx "table bridge $table" || nft delete table bridge "$table"
   stop guard
   close_iptables
-  rm -f reset.passed firewall.passed firewall.obstacle udp.taken
+  rm -f reset.passed firewall.passed firewall.obstacle udp.taken bridge.unguarded
   rm settings
 }
 
@@ -390,6 +390,16 @@ write_rules() {
   { cat && echo "$taken" | tee -a udp.taken | spare_sockets; } | nft -f -
 }
 
+# A kernel that refuses even an empty chain only causes a warning of "firewall".
+bridge_rules() {
+  rules=$(cat)
+  rm -f bridge.unguarded
+  if echo "$rules" | nft -f -; then return; fi
+  ! nft --check "table bridge $table { chain trial { type filter hook prerouting priority 0; }; }" ||
+    fail "cannot guard the ports of the bridge"
+  case $rules in *iifname*) : >bridge.unguarded ;; esac
+}
+
 # Follows the sockets that have opened or closed since, and sets $taken. The file
 # udp.taken exists while any port is published. "check" reports a missing table.
 follow_udp_sockets() {
@@ -430,6 +440,9 @@ firewall() {
     number=$(echo "$taken" | awk 'NF { print $1; exit }')
     printf %s "warning: a program of the host keeps the published UDP port $number;" \
       " publish another port, or stop the program that 'ss -lnup sport = $number' shows"
+  elif [ -e bridge.unguarded ]; then
+    printf %s "warning: a team's container on the bridge can reach the metadata service" \
+      " with a forged address; boot a kernel with CONFIG_NF_TABLES_BRIDGE"
   elif [ ! -e reset.passed ]; then
     printf %s "warning: connections to lost instances are not reset; boot a" \
       " kernel with CONFIG_INET_DIAG_DESTROY"
@@ -471,6 +484,7 @@ case $action in inspect | up | remove | try_encryption) ;; *) load_settings ;; e
 case $action in
   inspect | up | remove | check | connections | firewall | try_encryption) "$action" "$@" ;;
   rules) write_rules "$@" ;;
+  bridge_rules) bridge_rules ;;
   routes) exec ip -batch - ;;
   forwarding) exec bridge -batch - ;;
   peers)
