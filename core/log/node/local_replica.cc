@@ -232,7 +232,10 @@ void LocalReplica::OnWrite(const MemberId& from, Write* write, bool is_alone,
   const bool is_repeated =
       std::exchange(last_asked_, write->position()) == write->position();
   const bool is_full = acceptor_->disk_full();
-  if (is_full && options_.appends_on_full_disk && (is_alone || is_repeated)) {
+  // The room is unknown during a write, so the leader must ask again. A vote
+  // that did not fit would hold back every later answer.
+  if (is_full && options_.appends_on_full_disk &&
+      (is_alone || (is_repeated && !persistence_.busy()))) {
     const bool fits =
         acceptor_->pending_bytes() + write->entry().ByteSizeLong() <=
         persistence_.free_bytes();

@@ -82,6 +82,7 @@ class Persistence {
   // The bytes absorbed but not yet stored. Catch-up waits for this backlog.
   uint64_t backlog_bytes() const { return backlog_bytes_; }
   bool disk_full() const { return disk_full_; }
+  bool busy() const { return busy_; }
   const std::vector<LearnedEntry>& absorbed() const { return absorbed_; }
   // The bytes of entries that are kept in memory until they are durable.
   uint64_t absorbed_bytes() const { return absorbed_bytes_; }
