@@ -184,7 +184,8 @@ void AddClocks(Context& context, ProblemList& out) {
 void KeepReportsOfDeadHosts(const std::vector<problems::Entry>& known,
                             ProblemList& out) {
   constexpr absl::string_view kReportedKinds[] = {"disk_full", "disk_filling",
-                                                  "clock", "host_certificate"};
+                                                  "clock", "host_certificate",
+                                                  "certificate_expiring"};
   std::set<std::string> dead;
   for (const Problem& each : out) {
     if (each.kind == problems::kHostDown) dead.insert(each.host);
@@ -257,7 +258,7 @@ void AddCertificateProblems(Context& context, const HostAuthority& authority,
     const io::Duration notice =
         authority.enabled()
             ? std::min(kCertificateNotice, authority.shared().lifetime / 10)
-            : monitoring::NoticeOf(expiry);
+            : std::max(kCertificateNotice, monitoring::NoticeOf(expiry));
     const io::Duration left =
         std::max(expiry.time, io::WallTime()) - context.clock().WallNow();
     if (left > notice) return;
