@@ -286,10 +286,18 @@ class FilledRecords : public testing::Test {
     ASSERT_TRUE(replica_.Open().ok());
   }
 
+  // The faults are aimed at one table with all of these entries, and at later
+  // entries in the order of LevelDB's log.
+  static Storage::Options WithoutEarlyTables() {
+    Storage::Options options = LargeSegments();
+    options.burst_bytes = 0;
+    return options;
+  }
+
   FileSystem files_;
   Memory memory_;
   WatchedDisk disk_{files_};
-  Replica replica_{disk_.disk(), LargeSegments(), &memory_};
+  Replica replica_{disk_.disk(), WithoutEarlyTables(), &memory_};
 };
 
 // It would be gone when the copy takes the place of what it was made from.
