@@ -25,12 +25,13 @@ constexpr char kEventsTarget[] =
 // An original Marathon reports its own health checks only in the second.
 constexpr char kOriginalEvents[] =
     "&event_type=status_update_event&event_type=health_status_changed_event";
+constexpr char kNameServerEvents[] = "&event_type=quorate_barrier_event";
 constexpr char kServicesPath[] = "/v2/quorate/services";
 
-// Probes find a silent leader, and bring the news that has no event: barriers,
-// certificates and the peers of a floating address. They slow down where there
-// is no instance to turn to, and none of these can be urgent. An event ends the
-// wait. Marathon forgets a name server after twice this time.
+// Probes find a silent leader, and bring the news that has no event: the
+// barriers of 3.3, certificates and the peers of a floating address. They slow
+// down where there is no instance to turn to, and none of these can be urgent.
+// An event ends the wait. Marathon forgets a name server after twice this time.
 constexpr io::Duration kRestingProbeInterval = std::chrono::seconds(5);
 constexpr io::Duration kQuietBeforeRest = std::chrono::minutes(2);
 // A longer silence is more than a failover.
@@ -107,6 +108,10 @@ class Watcher::Session {
   bool following() const { return following_; }
   io::Instant asked_at() const { return asked_at_; }
 
+  void Wake() {
+    if (idle_ && HasWork()) Read();
+  }
+
   void SendPut() {
     if (!following_ || !watcher_.put_) return;
     http::Request request =
@@ -164,9 +169,10 @@ class Watcher::Session {
     events_ = NewConnection(server);
     reads_ = NewConnection(server);
     events_->SendForStream(
-        RequestFor(absl::StrCat(kEventsTarget,
-                                is_old_cluster() ? kOriginalEvents : ""),
-                   "text/event-stream"),
+        RequestFor(
+            absl::StrCat(kEventsTarget, is_old_cluster() ? kOriginalEvents : "",
+                         watcher_.passed_barrier_ ? kNameServerEvents : ""),
+            "text/event-stream"),
         {.on_head =
              [this](const http::Response& head) {
                if (head.status != 200) {
@@ -207,7 +213,7 @@ class Watcher::Session {
       return Fail(
           absl::ResourceExhaustedError("it sent an event of more than 1 MiB"));
     }
-    if (idle_ && HasWork()) Read();
+    Wake();
   }
 
   void OnEvent(absl::string_view data) {
@@ -223,7 +229,11 @@ class Watcher::Session {
     }
   }
 
-  bool HasWork() const { return all_changed_ || !changed_.empty(); }
+  bool HasWork() const {
+    return all_changed_ || !changed_.empty() ||
+           (watcher_.passed_barrier_ &&
+            watcher_.passed_barrier_() != reported_barrier_);
+  }
 
   void Read() {
     idle_ = false;
@@ -248,9 +258,10 @@ class Watcher::Session {
       absl::StrAppend(&target, all ? "?" : "&", "embed=instances");
     }
     if (watcher_.passed_barrier_) {
+      reported_barrier_ = watcher_.passed_barrier_();
       absl::StrAppend(&target, target == kServicesPath ? "?" : "&",
                       "nameServer=", http::PercentEncode(watcher_.name_server_),
-                      "&barrier=", watcher_.passed_barrier_());
+                      "&barrier=", reported_barrier_);
     }
     if (original_) target = kOriginalAppsTarget;
     reads_->Send(
@@ -383,6 +394,7 @@ class Watcher::Session {
   // What events have named since the last read began.
   bool all_changed_ = true;
   std::set<std::string> changed_;
+  int64_t reported_barrier_ = 0;
   bool idle_ = false;      // Neither reading nor pausing.
   bool original_ = false;  // The instance lacks kServicesPath.
   bool may_reuse_puts_ = false;
@@ -412,6 +424,10 @@ void Watcher::ReportAsNameServer(std::string name,
                                  std::function<int64_t()> passed) {
   name_server_ = std::move(name);
   passed_barrier_ = std::move(passed);
+}
+
+void Watcher::ReportBarrier() {
+  if (session_) session_->Wake();
 }
 
 void Watcher::Put(std::string target, std::string body,

@@ -99,6 +99,8 @@ class Watcher {
   // Makes deployments wait for this name server. `name` is unique, and `passed`
   // returns the MarathonInfo::barrier of the services that it answers from.
   void ReportAsNameServer(std::string name, std::function<int64_t()> passed);
+  // Tells Marathon at once if the result of `passed` has changed.
+  void ReportBarrier();
 
   // Sends a JSON document through the followed instance, or through the next
   // one that is followed, until Marathon answers. A later call replaces it.

@@ -40,6 +40,7 @@ void Publisher::Step() {
   }
   if (text == served_) {
     passed_barrier_ = marathon_->barrier;
+    if (on_served) on_served();
     return;
   }
   served_ = text;
@@ -49,6 +50,7 @@ void Publisher::Step() {
                 barrier = marathon_->barrier](const absl::Status& status) {
                  if (status.ok()) passed_barrier_ = barrier;
                  OnLoaded(status, clock_.Now() - start);
+                 if (on_served) on_served();
                });
 }
 

@@ -63,6 +63,7 @@ class Publisher {
   const Statistics& statistics() const { return statistics_; }
   // The MarathonInfo::barrier of the zone that is being served.
   int64_t passed_barrier() const { return passed_barrier_; }
+  std::function<void()> on_served;  // That may have changed. May be null.
 
  private:
   void Step();

@@ -22,6 +22,7 @@ class DnsNode::Bridge final : public Program, private dns::NameServer {
                  }) {
     watcher_.ReportAsNameServer(node.name() + "@" + node.ip(),
                                 [this] { return publisher_.passed_barrier(); });
+    publisher_.on_served = [this] { watcher_.ReportBarrier(); };
   }
 
  private:

@@ -17,6 +17,7 @@
 #include "core/framework_host/request_audit.h"
 #include "core/http/url.h"
 #include "core/marathon/engine/deployments/image_lookups.h"
+#include "core/marathon/engine/deployments/name_servers.h"
 #include "core/marathon/engine/deployments/route_watch.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/engine/operations/evacuations.h"
@@ -198,6 +199,11 @@ Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
                        std::bind_front(&Api::ReportProblems, this));
   engine_.image_lookups().on_answer =
       engine_.path_lookups().on_answer = [this] { ReleaseLookups(); };
+  engine_.name_servers().on_raised = [this] {
+    events_->Publish(
+        "quorate_barrier_event", clock_.WallNow(), [](ObjectWriter&) {},
+        AudienceFor(rights::Right::kMonitor, kRootId));
+  };
   engine_.evacuations().set_hooks(
       {.authorize = std::bind_front(AuthorizeDrain, std::cref(host_)),
        .retire_balancer = [this](const std::string& name) {
@@ -217,6 +223,7 @@ Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
 }
 
 Api::~Api() {
+  engine_.name_servers().on_raised = nullptr;
   engine_.image_lookups().on_answer = engine_.path_lookups().on_answer =
       nullptr;
   engine_.routes().set_list_balancers(nullptr);

@@ -125,6 +125,7 @@ std::string NameToReport(io::Random& random, const dns::Settings& settings) {
         /*with_instances=*/true);
     watcher.ReportAsNameServer(NameToReport(environment.random(), settings),
                                [&] { return publisher.passed_barrier(); });
+    publisher.on_served = [&watcher] { watcher.ReportBarrier(); };
   });
   environment.Run();
 }

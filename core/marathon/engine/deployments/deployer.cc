@@ -39,7 +39,6 @@ using Type = Event::Type;
 
 // A new leader needs time to confirm instances before it judges a deadline.
 constexpr io::Duration kTimeAfterFailover = std::chrono::seconds(30);
-constexpr io::Duration kBarrierPollInterval = std::chrono::milliseconds(100);
 
 absl::Status NoSuchDeployment(const std::string& id) {
   return absl::NotFoundError(
@@ -218,7 +217,13 @@ Deployer::Deployer(Context& context)
                       context_.state.deployments.at(workload.deployment_id),
                       io::Duration::zero());
                 }),
-      name_servers_(context.clock) {}
+      name_servers_(context.clock) {
+  name_servers_.on_reports_changed = [this] {
+    for (const auto& [id, progress] : progress_) {
+      if (progress.barrier) AdvanceAfter(id, io::Duration::zero());
+    }
+  };
+}
 
 void Deployer::Recover() {
   MeasureDefinitions(context_.state);
@@ -496,14 +501,20 @@ bool Deployer::MayCompleteStep(const Deployment& deployment) {
       !LaunchesInstances(plan.steps[next]))
     return true;
   if (!progress.barrier) progress.barrier = name_servers_.Raise();
+  // This is read first, because the time may run out between the two calls.
+  const io::Duration time_left = name_servers_.TimeLeft(*progress.barrier);
   if (name_servers_.HavePassed(*progress.barrier)) {
     progress.barrier.reset();
+    progress.barrier_timer.Cancel();
     return true;
   }
-  progress.barrier_poll = context_.clock.RunAfter(
-      kBarrierPollInterval,
-      [this, id = plan.id] { Advance(context_.state.deployments.at(id)); });
+  AdvanceAfter(plan.id, time_left);
   return false;
+}
+
+void Deployer::AdvanceAfter(const std::string& id, io::Duration delay) {
+  progress_.at(id).barrier_timer = context_.clock.RunAfter(
+      delay, [this, id] { Advance(context_.state.deployments.at(id)); });
 }
 
 void Deployer::Advance(Deployment& deployment) {

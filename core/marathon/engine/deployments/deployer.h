@@ -91,7 +91,7 @@ class Deployer {
     bool started = false;  // Whether `unfinished` has been filled in.
     // Set while the next step waits for the name servers.
     std::optional<NameServers::Barrier> barrier;
-    io::Timer barrier_poll;
+    io::Timer barrier_timer;
   };
 
   // Applies `change` to the catalog and carries out `draft`, whose steps it
@@ -117,6 +117,7 @@ class Deployer {
   bool MayCompleteStep(const Deployment& deployment);
   // Goes on to the next steps if the running one may complete.
   void Advance(Deployment& deployment);
+  void AdvanceAfter(const std::string& id, io::Duration delay);
 
   void OnDeadline(const std::string& id, const RunSpec& spec);
   // Ends a deployment without a rollback, and without the stops that it has not

@@ -12,6 +12,7 @@ namespace quorate::marathon {
 NameServers::Barrier NameServers::Raise() {
   latest_ = std::max<int64_t>(latest_ + 1, clock_.WallNow().time_since_epoch() /
                                                std::chrono::microseconds(1));
+  if (on_raised) on_raised();
   return {latest_, clock_.Now()};
 }
 
@@ -30,11 +31,18 @@ bool NameServers::HavePassed(const Barrier& barrier) const {
   return true;
 }
 
+io::Duration NameServers::TimeLeft(const Barrier& barrier) const {
+  const io::Instant now = clock_.Now(), earliest = started_at_ + kTimeToReport;
+  return (now < earliest ? earliest : barrier.raised_at + kMaxWait) - now;
+}
+
 void NameServers::OnReport(const std::string& name, int64_t passed_barrier) {
   if (reports_.size() >= kMaxServers && !reports_.contains(name)) return;
   reports_[name] = {passed_barrier, clock_.RunAfter(kMaxWait, [this, name] {
                       reports_.erase(name);
+                      if (on_reports_changed) on_reports_changed();
                     })};
+  if (on_reports_changed) on_reports_changed();
 }
 
 }  // namespace quorate::marathon

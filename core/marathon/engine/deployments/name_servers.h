@@ -11,6 +11,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 
@@ -40,9 +41,13 @@ class NameServers {
   // True once every server answers from a state that is no older than
   // `barrier`, or after kMaxWait.
   bool HavePassed(const Barrier& barrier) const;
+  // The time until HavePassed can become true without `on_reports_changed`.
+  io::Duration TimeLeft(const Barrier& barrier) const;
 
   int64_t latest_barrier() const { return latest_; }
   void OnReport(const std::string& name, int64_t passed_barrier);
+
+  std::function<void()> on_raised, on_reports_changed;  // Either may be null.
 
  private:
   struct Report {
