@@ -15,6 +15,22 @@ namespace quorate::agent {
 
 using Command = io::CniCall::Command;
 
+namespace {
+
+constexpr size_t kMaxOverlappingCalls = 4;
+
+// Other calls of one plugin run one at a time. The standard plugins race when
+// they create iptables chains, and DEL frees an address before its route.
+bool MayOverlap(const io::CniCall& call) {
+  if (call.command != Command::kAdd || call.plugin != "ptp") return false;
+  const json::Value network =
+      json::Parse(call.configuration).value_or(json::Value());
+  return !network["ipMasq"].AsBool() &&
+         network["ipam"]["type"].AsString() == "host-local";
+}
+
+}  // namespace
+
 void PluginRunner::Run(Command command, const std::string& container_id,
                        const std::string& network_namespace,
                        NetworkRecord record, Done done) {
@@ -45,33 +61,37 @@ void PluginRunner::Advance(const std::shared_ptr<Sequence>& sequence) {
   call.interface = attachment.interface();
   call.configuration = WithPreviousResult(attachment.plugins(j).configuration(),
                                           attachment.result());
-  Queue& queue = queues_[call.plugin];
-  queue.waiting.push_back(sequence);
-  if (queue.waiting.size() == 1) CallFirst(call.plugin);
+  sequence->may_overlap = MayOverlap(call);
+  queues_[call.plugin].push_back(sequence);
+  StartCalls(queues_[call.plugin]);
 }
 
-void PluginRunner::CallFirst(const std::string& plugin) {
-  Queue& queue = queues_.at(plugin);
-  queue.job =
-      backend_.Call(queue.waiting.front()->call,
-                    [this, plugin](const absl::StatusOr<std::string>& output) {
-                      OnResult(plugin, output);
-                    });
-  http::StartTimeout(clock_, kPluginTimeout, queue.deadline, [this, plugin] {
-    OnResult(plugin,
-             absl::DeadlineExceededError("it did not finish in a minute"));
-  });
+void PluginRunner::StartCalls(const Queue& queue) {
+  for (size_t i = 0; i < std::min(queue.size(), kMaxOverlappingCalls); ++i) {
+    Sequence* const next = queue[i].get();
+    if (i > 0 && !(queue.front()->may_overlap && next->may_overlap)) return;
+    if (next->job) continue;
+    next->job = backend_.Call(
+        next->call, std::bind_front(&PluginRunner::OnResult, this, next));
+    http::StartTimeout(clock_, kPluginTimeout, next->deadline, [this, next] {
+      OnResult(next,
+               absl::DeadlineExceededError("it did not finish in a minute"));
+    });
+  }
 }
 
-void PluginRunner::OnResult(const std::string& plugin,
+void PluginRunner::OnResult(const Sequence* finished,
                             const absl::StatusOr<std::string>& output) {
+  const std::string plugin = finished->call.plugin;
   Queue& queue = queues_.at(plugin);
-  const std::shared_ptr<Sequence> sequence = queue.waiting.front();
-  queue.waiting.pop_front();
+  const auto place = std::ranges::find_if(
+      queue, [&](const auto& each) { return each.get() == finished; });
+  const std::shared_ptr<Sequence> sequence = *place;
+  queue.erase(place);
   // These own the running callback, and so the arguments.
-  const std::unique_ptr<io::Job> job = std::move(queue.job);
-  const io::Timer deadline = std::move(queue.deadline);
-  if (!queue.waiting.empty()) CallFirst(plugin);
+  const std::unique_ptr<io::Job> job = std::move(sequence->job);
+  const io::Timer deadline = std::move(sequence->deadline);
+  StartCalls(queue);
 
   const auto [i, j] = sequence->remaining.front();
   sequence->remaining.pop_front();

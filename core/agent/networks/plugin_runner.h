@@ -42,18 +42,15 @@ class PluginRunner {
     std::deque<std::pair<int, int>> remaining;  // Attachment, plugin.
     absl::Status status;
     Done done;
-  };
-  // The calls of one plugin run one at a time, because the standard plugins
-  // race when they create their iptables chains.
-  struct Queue {
-    std::deque<std::shared_ptr<Sequence>> waiting;  // The first is running.
-    std::unique_ptr<io::Job> job;
+    bool may_overlap = false;
+    std::unique_ptr<io::Job> job;  // Null while the call waits.
     io::Timer deadline;
   };
+  using Queue = std::deque<std::shared_ptr<Sequence>>;  // The first ones run.
 
   void Advance(const std::shared_ptr<Sequence>& sequence);
-  void CallFirst(const std::string& plugin);
-  void OnResult(const std::string& plugin,
+  void StartCalls(const Queue& queue);
+  void OnResult(const Sequence* finished,
                 const absl::StatusOr<std::string>& output);
 
   io::Clock& clock_;
