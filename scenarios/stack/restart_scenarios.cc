@@ -116,6 +116,29 @@ SCENARIO(Restarts, OnlyACrashLoopWaitsForATimer) {
   EXPECT_NOW(s.latest().started - scaled < 100ms);
 }
 
+SCENARIO(Restarts, StartsWaitForNoProbeOrOtherAttachment) {
+  KioskSite s(world);
+  s.stack.product.remote.cni_add.delay = 0s;
+  world.After(30s, "the database is ready", [&] { s.Touch("/ready"); });
+  s.kiosk.Deploy(
+      Kiosk::Service("db", Kiosk::kForever, kSlowDatabase) +
+      Kiosk::Service("web", Kiosk::kForever,
+                     "depends_on: {db: {condition: service_healthy}}"));
+  REQUIRE_NOW(s.starts() == 2);
+  s.stack.mesos.login = sim::stack::LoginOf("admin");
+  const auto list = s.stack.mesos.Marathon({.target = "/v2/quorate/services"});
+  REQUIRE_NOW(list.ok());
+  // A barrier's number is its time. Name servers probe every 500 ms.
+  const io::WallTime raised((*list)["barrier"].AsInt() * 1us);
+  EXPECT_NOW(world.wall_now() - raised <
+             world.now() - s.latest().started + 500ms);
+
+  s.stack.product.remote.cni_add.delay = 2s;
+  const io::Instant scaled = s.kiosk.Run("scale kiosk/web 3").began;
+  REQUIRE_SOON(s.starts() == 4, 5s);
+  EXPECT_NOW(s.latest().started - scaled < 3s);
+}
+
 SCENARIO(Restarts, NeedNoMasterAndOutlastTheAgent) {
   KioskSite s(world);
   if (!s.Deploys("restart: always")) return;
