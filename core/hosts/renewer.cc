@@ -220,6 +220,7 @@ void Renewer::OnAnswer(bool due, const absl::StatusOr<std::string>& body) {
         return round_.stored[file.first] == file.second;
       });
   known_answer_ = taken.ok() && is_current ? HexHash(*body) : "";
+  if (is_current) return End();
   work_queue_->Run([this] { WriteFiles(); }, [this] { End(); });
 }
 

@@ -208,7 +208,13 @@ std::string ClusterSettings::MarathonUrls() const {
 
 void ClusterSettings::OnRenewal(const HostRecord& host, const json::Value& body,
                                 json::Value::Object& answer) {
-  TickSoon();
+  // The tick for an idle host shares the wake-up that its renewal has caused.
+  if (started_ && !tick_due_ && body["known_answer"].is_string() &&
+      context_.clock().Now() - survey_.now >= kRolloutInterval) {
+    timer_ = context_.clock().RunAfter({}, [this] { Tick(); });
+  } else {
+    TickSoon();
+  }
   answer["marathons"] = json::Value(marathon_urls_);
   settings::HostState& state = survey_.hosts[host.name()];
   state.is_master = host.master();
