@@ -88,6 +88,9 @@ class Machine:
         masked = self.root / "etc/systemd/system/unbound.service"
         masked.unlink(missing_ok=True)
         masked.symlink_to("/dev/null")
+        # The trees got HAProxy without our preset, which leaves this off.
+        (masked.parent / "multi-user.target.wants/haproxy.service").unlink(
+            missing_ok=True)
         (self.root / "usr/sbin/policy-rc.d").unlink(missing_ok=True)
         # An agent recognizes a reboot by this id.
         (self.root / "boot_id").write_text("%s\n" % uuid.uuid4())
