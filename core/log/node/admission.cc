@@ -92,7 +92,13 @@ bool Admission::AdmitSender(const LogMessage& message) {
       return false;
   }
   peer_table_.NoteMessage(message.from(), message.learned_upto());
-  catch_up_.NoteCommit(message.learned_upto(), message.from());
+  // AcceptorDriver notes the commit of these messages after it has learned from
+  // them. Noting it here would fetch an entry that this replica already holds.
+  const bool announces_entry =
+      message.write().has_previous_hash() || message.has_learned();
+  if (!announces_entry) {
+    catch_up_.NoteCommit(message.learned_upto(), message.from());
+  }
   return true;
 }
 

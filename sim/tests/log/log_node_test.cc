@@ -197,6 +197,17 @@ TEST_F(ThreeLogNodesTest, ToolsAreAnsweredOrSentToTheLeader) {
   EXPECT_FALSE(too_large.has_position());
 }
 
+TEST_F(ThreeLogNodesTest, AFollowerDoesNotFetchWhatItHasAccepted) {
+  Lead();
+  world_.RunFor(seconds(1));
+  const double before = log_.status(1).metrics.at("log/fetched");
+  Append(100);
+  world_.RunFor(seconds(1));
+  EXPECT_EQ(log_.status(1).learned_upto, log_.status(0).learned_upto);
+  // A heartbeat may overtake the announcement of an entry.
+  EXPECT_LT(log_.status(1).metrics.at("log/fetched") - before, 10);
+}
+
 // Two others are missing.
 TEST_F(LogNodeTest, ToolsLearnWhyThereIsNoLogYet) {
   const int alone = log_.AddForeign(2);
