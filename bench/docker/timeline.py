@@ -24,7 +24,7 @@ PORT = 8001
 ROLL_CALL = hosts.OPERATOR_IP, 8002
 REPLICAS = 30
 TIMEOUT_SECONDS = 60
-SERVICES = {
+SERVICES: dict[str, dict[str, object]] = {
     "web": {"command": "httpd -f -h /etc", "ports": [f"{PORT}:80"]},
     "worker": {"command": ["sh", "-c", "nc %s %d; exec sleep 1d" % ROLL_CALL]}}
 _RECORD = re.compile(r"([\d.]+): PERF_RECORD_(?:COMM exec: (.*):|EXIT\()"
