@@ -74,6 +74,39 @@ void SelectLines(TimedLines lines, const cli::LogMerger::Options& options,
   all.insert(lines.begin(), lines.end());
 }
 
+using SeenLines = std::vector<std::pair<const int64_t, std::string>>;
+
+cli::LogMerger::Options DrawMergerOptions(io::Random& random) {
+  cli::LogMerger::Options options = {.timeout = 30s};
+  if (random.Below(2) == 0) options.since_ms = random.Below(1000);
+  if (random.Below(2) == 0) options.until_ms = random.Below(2000);
+  if (random.Below(2) == 0) options.search = "pANIC";
+  return options;
+}
+
+cli::FoundTask PlaceOfTask(sim::AgentWorld& w, const std::string& id) {
+  cli::FoundTask task{.agent = w.options.bind};
+  task.task.mutable_task_id()->set_value(id);
+  *task.task.mutable_framework_id() = w.Framework().id();
+  return task;
+}
+
+void AppendLines(const cli::LogMerger::Lines& lines, SeenLines& seen) {
+  for (const auto line : absl::StrSplit(lines.data, '\n', absl::SkipEmpty()))
+    seen.emplace_back(lines.time_ms, absl::StrCat(line, "\n"));
+}
+
+void CompareLines(sim::AgentWorld& w, const SeenLines& seen,
+                  const std::map<size_t, TimedLines>& sections) {
+  SeenLines expected;
+  for (const auto& [section, lines] : sections) {
+    for (const auto& line : lines) expected.push_back(line);
+  }
+  if (!std::ranges::equal(seen, expected))
+    w.world.Fail(absl::StrCat("the merged logs differ: ", seen.size(),
+                              " lines for ", expected.size()));
+}
+
 json::Value AskForUsage(sim::AgentWorld& w, const std::string& framework_id) {
   const std::string target =
       "/containers?usage=86400&service=/shop/web&framework_id=" + framework_id;
@@ -84,17 +117,14 @@ json::Value AskForUsage(sim::AgentWorld& w, const std::string& framework_id) {
 }  // namespace
 
 void CheckMergedLogs(sim::AgentWorld& w, io::Random& random) {
-  cli::LogMerger::Options options = {.timeout = 30s};
-  if (random.Below(2) == 0) options.since_ms = random.Below(1000);
-  if (random.Below(2) == 0) options.until_ms = random.Below(2000);
-  if (random.Below(2) == 0) options.search = "pANIC";
+  const cli::LogMerger::Options options = DrawMergerOptions(random);
   std::optional<uint64_t> tail;
   if (random.Below(2) == 0) tail = random.Below(500);
   // In a quarter of the runs, each task is a section of its own.
   const bool separates = !options.since_ms && !options.until_ms;
   std::map<size_t, TimedLines> sections;
   std::map<std::string, int> requests;
-  std::vector<std::pair<const int64_t, std::string>> seen;
+  SeenLines seen;
   std::map<std::string, absl::Status> results;
   io::Environment& environment = w.master().environment();
   cli::LogMerger merger(environment.clock(), options,
@@ -102,9 +132,7 @@ void CheckMergedLogs(sim::AgentWorld& w, io::Random& random) {
   for (int i = 0; i <= kLoggingTasks; ++i) {
     const std::string id = absl::StrCat("log", i);
     const size_t section = separates ? i : 0;
-    cli::FoundTask task{.agent = w.options.bind};
-    task.task.mutable_task_id()->set_value(id);
-    *task.task.mutable_framework_id() = w.Framework().id();
+    cli::FoundTask task = PlaceOfTask(w, id);
     if (i == kLoggingTasks) {
       ++task.agent.port;
     } else {
@@ -125,10 +153,7 @@ void CheckMergedLogs(sim::AgentWorld& w, io::Random& random) {
                     },
                 .on_lines =
                     [&](auto, const cli::LogMerger::Lines& lines) {
-                      for (const auto line :
-                           absl::StrSplit(lines.data, '\n', absl::SkipEmpty()))
-                        seen.emplace_back(lines.time_ms,
-                                          absl::StrCat(line, "\n"));
+                      AppendLines(lines, seen);
                     },
                 .on_done = [&, id](const auto& end) { results[id] = end; },
                 .section = section});
@@ -147,13 +172,7 @@ void CheckMergedLogs(sim::AgentWorld& w, io::Random& random) {
   if (results.size() <= kLoggingTasks || !results["log0"].ok() ||
       !results["log1"].ok() || results["log2"].ok())
     return w.world.Fail("the logs end wrongly: " + results["log0"].ToString());
-  decltype(seen) expected;
-  for (const auto& [section, lines] : sections) {
-    for (const auto& line : lines) expected.push_back(line);
-  }
-  if (!std::ranges::equal(seen, expected))
-    w.world.Fail(absl::StrCat("the merged logs differ: ", seen.size(),
-                              " lines for ", expected.size()));
+  CompareLines(w, seen, sections);
 }
 
 void CheckUsageHistory(sim::AgentWorld& w) {

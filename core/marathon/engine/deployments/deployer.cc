@@ -72,27 +72,6 @@ bool LaunchesInstances(const Step& step) {
          step.front().type == Action::Type::kRestart;
 }
 
-// A deployment that `plan` awaits and that has failed or been undone, or null.
-const DeploymentOutcome* FailedAwaited(const State& state,
-                                       const DeploymentPlan& plan) {
-  if (!plan.rollback_of.empty()) return nullptr;
-  for (const std::string& id : plan.awaited) {
-    const DeploymentOutcome* outcome = state.FindOutcome(id);
-    if (outcome != nullptr &&
-        (outcome->result == DeploymentOutcome::Result::kFailed ||
-         !outcome->rollback_id.empty())) {
-      return outcome;
-    }
-  }
-  return nullptr;
-}
-
-bool AwaitsAnother(const State& state, const DeploymentPlan& plan) {
-  return std::ranges::any_of(plan.awaited, [&](const std::string& id) {
-    return state.deployments.contains(id);
-  });
-}
-
 bool AwaitsVerdict(const State& state, const DeploymentPlan& plan) {
   return std::ranges::any_of(plan.change->specs, [&](const auto& each) {
     return HoldsDeployment(state, *state.FindWorkload(each.first));

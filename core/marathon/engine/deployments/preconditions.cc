@@ -1,5 +1,6 @@
 #include "core/marathon/engine/deployments/preconditions.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "absl/strings/cord.h"
@@ -95,6 +96,26 @@ absl::Status CheckPreconditions(const State& state, const Change& change,
   RETURN_IF_ERROR(CheckStepsHaveRun(state, change));
   if (!force) RETURN_IF_ERROR(KeepsWorkingIndexes(state, change));
   return CheckDeploymentLimit(state, change, limit);
+}
+
+const DeploymentOutcome* FailedAwaited(const State& state,
+                                       const DeploymentPlan& plan) {
+  if (!plan.rollback_of.empty()) return nullptr;
+  for (const std::string& id : plan.awaited) {
+    const DeploymentOutcome* outcome = state.FindOutcome(id);
+    if (outcome != nullptr &&
+        (outcome->result == DeploymentOutcome::Result::kFailed ||
+         !outcome->rollback_id.empty())) {
+      return outcome;
+    }
+  }
+  return nullptr;
+}
+
+bool AwaitsAnother(const State& state, const DeploymentPlan& plan) {
+  return std::ranges::any_of(plan.awaited, [&](const std::string& id) {
+    return state.deployments.contains(id);
+  });
 }
 
 }  // namespace quorate::marathon

@@ -34,6 +34,13 @@ absl::Status CheckDeploymentLimit(const State& state, const Change& change,
 absl::Status CheckPreconditions(const State& state, const Change& change,
                                 bool force, size_t limit);
 
+// True while a deployment runs that must end before `plan` goes on.
+bool AwaitsAnother(const State& state, const DeploymentPlan& plan);
+
+// A deployment that `plan` awaits and that has failed or been undone, or null.
+const DeploymentOutcome* FailedAwaited(const State& state,
+                                       const DeploymentPlan& plan);
+
 }  // namespace quorate::marathon
 
 #endif  // QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_PRECONDITIONS_H_
