@@ -86,7 +86,7 @@ void PluginRunner::OnResult(const Sequence* finished,
   Queue& queue = queues_.at(plugin);
   const auto place = std::ranges::find_if(
       queue, [&](const auto& each) { return each.get() == finished; });
-  const std::shared_ptr<Sequence> sequence = *place;
+  const std::shared_ptr<Sequence> sequence = std::move(*place);
   queue.erase(place);
   // These own the running callback, and so the arguments.
   const std::unique_ptr<io::Job> job = std::move(sequence->job);
