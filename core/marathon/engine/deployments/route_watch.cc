@@ -84,6 +84,8 @@ std::vector<BalancerObservation> RouteWatch::Observe(
       std::ranges::any_of(workload.instances.all(), [&](const auto& each) {
         return !workload.instances.IsCurrent(each.second);
       });
+  const bool lacks_primary = RoutesToPrimary(workload.instances) &&
+                             PrimaryOf(workload.instances) == nullptr;
   std::vector<BalancerObservation> all;
   for (const auto& [name, silence] :
        list_balancers_ ? list_balancers_() : Silences()) {
@@ -109,6 +111,9 @@ std::vector<BalancerObservation> RouteWatch::Observe(
       seen.refusal = report.faults.at(id);
     if (!is_fresh && (seen.state == kProbing || seen.state == kCannotConnect))
       seen.state = kSilent;
+    // The first connection can only be tried after the replicas' election.
+    if (seen.state == kLoaded && lacks_primary && report.probes.contains(id))
+      seen.state = kProbing;
   }
   return all;
 }
