@@ -291,7 +291,8 @@ void Commits::Overrule(const std::string& id) {
   if (sources_.Find(id) == nullptr) return;
   Source source = sources_.Find(id)->record;
   const bool lacks_head =
-      source.commit().empty() && !source.progress().former_commit().empty();
+      source.commit().empty() &&
+      (AwaitsHead(id) || !source.progress().former_commit().empty());
   if (source.hold() || source.progress().is_cancelled() ||
       (!lacks_head && Building(id) == nullptr && !WillRetry(source)))
     return;
@@ -349,7 +350,8 @@ bool Commits::AwaitsHead(const std::string& id) const {
   const Sources::Source* source = sources_.Find(id);
   return source != nullptr && source->record.state() == Source::WAITING &&
          !source->record.hold() &&
-         !source->record.progress().former_commit().empty();
+         (!source->record.progress().former_commit().empty() ||
+          projects_.Get(id).current != 0);
 }
 
 // The follower's command gives up on a definition that cannot run.
