@@ -6,6 +6,7 @@ instead of a week, because the run stands for years.
 
 import concurrent.futures
 import json
+import subprocess
 import sys
 import time
 
@@ -16,6 +17,7 @@ DAEMONS = ("mesos-master", "mesos-agent", "marathon", "chronos",
 SETTLING_SECONDS = 150
 # A deployment mostly waits for its verification, so several run at once.
 PROJECTS = 20
+MAX_FAILURES = 20
 
 
 def _sizes(host: machine.Machine) -> dict[str, float]:
@@ -30,11 +32,20 @@ def _sizes(host: machine.Machine) -> dict[str, float]:
     return sizes
 
 
-def _use(host: machine.Machine, numbers: range) -> None:
+def _use(host: machine.Machine, numbers: range, failed: list[int]) -> None:
+    """Adds to `failed`, because a few failures must not cost the figures."""
     def use(project: int) -> None:
         for number in numbers[project::PROJECTS]:
-            host.run(f"""cd shop{project} && KEY={number} mesos deploy . &&
-                         mesos run report@shop{project}""")
+            if len(failed) > MAX_FAILURES:
+                sys.exit(f"more than {MAX_FAILURES} deployments or runs failed")
+            try:
+                host.run(f"""cd shop{project} && KEY={number} mesos deploy . &&
+                             mesos run report@shop{project}""")
+            except (machine.CommandError, subprocess.TimeoutExpired) as error:
+                print(error, file=sys.stderr)
+                failed.append(number)
+            if number % 100 == 0:
+                print(time.strftime("%X"), "reached", number, file=sys.stderr)
 
     with concurrent.futures.ThreadPoolExecutor(PROJECTS) as pool:
         list(pool.map(use, range(PROJECTS)))
@@ -51,14 +62,16 @@ def measure(counts: list[int]) -> None:
                        "x-schedule": "0 3 1 1 *"}},
         "secrets": {"key": {"environment": "KEY"}}}
     columns = []
+    failed: list[int] = []
     with founded.Site() as site:
         (host,) = site.found()
         host.run("""echo 1mins >/etc/mesos-agent/gc_delay
                     systemctl restart mesos-agent""")
         founded.write(host, {f"shop{each}/compose.yaml": json.dumps(project)
                              for each in range(PROJECTS)})
+        print(f"at first: {_sizes(host)}", file=sys.stderr)
         for done, count in zip([0, *counts], counts):
-            _use(host, range(done, count))
+            _use(host, range(done, count), failed)
             time.sleep(SETTLING_SECONDS)
             columns.append(_sizes(host))
             print(f"after {count}: {columns[-1]}", file=sys.stderr)
@@ -67,3 +80,5 @@ def measure(counts: list[int]) -> None:
     for row, first in columns[0].items():
         print(f"| {row} |", *(f"{each[row]:.1f} |" for each in columns),
               f"{columns[-1][row] / first:.2f} |")
+    if failed:
+        sys.exit(f"{len(failed)} of these deployments or runs failed")
