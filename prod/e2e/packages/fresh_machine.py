@@ -2,12 +2,14 @@
 
     python3 -m prod.e2e.packages.fresh_machine packages [DIRECTORY]
     python3 -m prod.e2e.packages.fresh_machine clone [--cold]
+    python3 -m prod.e2e.packages.fresh_machine readme
 
 `packages` runs `apt install ./*.deb` on the packages in DIRECTORY (dist), and
 then `mesos-local` as an ordinary user. `clone` clones the committed state of
 this repository and runs `./dev up`; unless --cold is given, its build reads
 this user's Bazel disk cache. Both then deploy the manual's web.json and
-request it through HAProxy. They need root and the network.
+request it through HAProxy. `readme` runs the README's two commands without a
+cache, on this machine's default ports. All need root and the network.
 
 Incremental builds leave gaps in that cache, because they skip files whose
 declared inputs changed but whose included headers did not. To fill the gaps,
@@ -107,6 +109,7 @@ def main() -> None:
     ways.add_parser("packages").add_argument(
         "directory", type=pathlib.Path, nargs="?", default="dist")
     ways.add_parser("clone").add_argument("--cold", action="store_true")
+    ways.add_parser("readme")
     options = parser.parse_args()
     layers = debian_trees.fresh()
     with debian_trees.scratch_directory() as directory, contextlib.closing(
@@ -114,6 +117,10 @@ def main() -> None:
         (host.root / "etc/apt/sources.list").write_text(_SOURCES)
         if options.way == "packages":
             _from_packages(host, options.directory)
+        elif options.way == "readme":
+            clone(host, pathlib.Path.cwd(), cold=True)
+            _show(host, "cd quorate; ./dev up --demo --dns-forwarders=none; "
+                  "./dev test; ./dev down --wipe")
         else:
             _from_clone(host, options.cold)
     print("Passed.")

@@ -1,0 +1,47 @@
+import contextlib
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+import release_checks
+
+# Stands in for Bazel too. A target passes if a file has its name.
+DEV = """#!/bin/bash
+[ $1 != query ] || exec echo //:dev //:fix
+echo "$*" >>.cache/calls
+[ $1 != chaos ] || kill $PPID
+for label in "${@:3}"; do
+  [ ! -e "${label#//:}" ] || echo '{"id": {"testSummary": {"label": "'$label'"\
+}}, "testSummary": {"overallStatus": "PASSED"}}'
+done >.cache/test-events.json
+"""
+
+
+class RoundTest(unittest.TestCase):
+    def commit(self, script):
+        subprocess.check_call(["sh", "-ec", script + """; git add .
+            git -c user.name=a -c user.email=a@b commit -qm a"""])
+
+    def expect(self, names, status, *calls):
+        log = pathlib.Path(".cache/calls")
+        log.write_text("")
+        self.assertEqual(release_checks.main(names.split()), status)
+        self.assertRegex(log.read_text(), "^%s$" % "\n".join(calls))
+
+    def test_only_what_has_not_passed_is_repeated(self):
+        directory = self.enterContext(tempfile.TemporaryDirectory())
+        self.enterContext(contextlib.chdir(directory))
+        release_checks.BAZEL = "./dev"
+        pathlib.Path("dev").write_text(DEV)
+        self.commit("""git init -q; chmod +x dev; mkdir -p core/build .cache
+            echo .cache >.gitignore; echo '"1.0"' >core/build/release.h""")
+        self.expect("chaos lint", 1, "chaos .*")  # It is interrupted.
+        names, default = "lint all default", "test --strict-skips"
+        self.expect(names, 1, "lint", "test --all //:dev //:fix", default)
+        pathlib.Path("fix").touch()
+        self.assertRaisesRegex(SystemExit, "git status", self.expect, names, 1)
+        self.commit("true")
+        self.expect(names, 0, "test --all //:fix", default)
+        self.expect(names, 0)
+        self.expect("--list", 1)
