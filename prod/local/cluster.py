@@ -228,6 +228,7 @@ class LocalCluster:
             self._await(framework.name + " to serve", framework.serves,
                         [framework], 1)
             self._report("  %-10s %s" % (framework.label, framework.url))
+        self.await_frameworks()
         for process in self.processes():
             if not process.running():
                 raise ClusterError(
@@ -382,6 +383,24 @@ class LocalCluster:
             seconds,
         )
         self._report("  registered %d agents" % len(ports))
+
+    def await_frameworks(self, seconds=30):
+        """Marathon and Chronos serve before they register, but clients find
+        them through the leader. Its ACLs may hide them, so a timeout is only
+        reported."""
+        due = {f.name for f in self.frameworks} & set(frameworks.READY_PATHS)
+        deadline = time.monotonic() + seconds
+        while due and (due := due - self._active_frameworks()):
+            if time.monotonic() > deadline:
+                self._report("  the leader does not list %s"
+                             % " or ".join(sorted(due)))
+                return
+            time.sleep(POLL_SECONDS)
+
+    def _active_frameworks(self):
+        return {f["name"] for i in range(self.layout.masters)
+                for f in (self._leader_state(i) or {}).get("frameworks", [])
+                if f.get("active")}
 
     def _await(self, what, condition, watched, needed, seconds=START_SECONDS):
         """Polls until the condition holds.

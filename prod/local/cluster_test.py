@@ -86,6 +86,19 @@ class LayoutTest(unittest.TestCase):
         with self.assertRaisesRegex(cluster.ClusterError, "65535"):
             self.choose("--marathon-port=70000")
 
+    def test_waits_for_registration_and_reports_a_hidden_framework(self):
+        said = []
+        local = cluster.LocalCluster(
+            self.folder, None, cluster.Layout(masters=1), said.append,
+            ["marathon", "marathon-haproxy"])
+        local._leader_state = mock.Mock(side_effect=[
+            {"frameworks": [{"name": "marathon", "active": active}]}
+            for active in (False, True, False)])
+        local.await_frameworks()
+        self.assertEqual(local._leader_state.call_count, 2)
+        local.await_frameworks(seconds=-1)
+        self.assertEqual(said, ["  the leader does not list marathon"])
+
     def test_an_earlier_marathon_gets_no_flag_that_it_lacks(self):
         program = self.folder / "marathon"
         marathon = frameworks.Framework("marathon", self.folder / "m", 8080)

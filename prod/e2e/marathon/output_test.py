@@ -46,8 +46,6 @@ class OutputTest(unittest.TestCase):
         self.mesos = Client(flags=["--master=" + layout.url],
                             output="interleaved")
         self.relayed = self.mesos.but(flags=[f"--marathon={HOST}:{base + 7}"])
-        await_true("the master knows Marathon", lambda: self.mesos.run(
-            "apps", status=None).returncode == 0)
 
     def deploy(self, name, rack, script, **labels):
         self.mesos("deploy -", stdin={
