@@ -10,6 +10,9 @@ from prod.e2e.marathon import fixture
 from prod.e2e.marathon_haproxy.bridge import Bridge, fetch
 
 WEB = RUNFILES / "prod/e2e/marathon_haproxy/web.py"
+# Marathon kills an app's instance when its drain time ends. A change that needs
+# a reload of HAProxy can take longer than the default 3 s on a busy machine.
+RELOAD_DRAIN = "10"
 
 
 def make_certificate(folder: pathlib.Path) -> pathlib.Path:

@@ -7,7 +7,7 @@ import unittest
 
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.marathon_haproxy.bridge import Load, fetch
-from prod.e2e.marathon_haproxy.fixture import BridgeTest
+from prod.e2e.marathon_haproxy.fixture import RELOAD_DRAIN, BridgeTest
 
 TEMPLATES = {
     "FRONTEND_HEAD": """
@@ -125,7 +125,7 @@ class LabelsTest(BridgeTest):
         await_true("the port closes", lambda: fetch(self.ports[0]).status == 0)
 
     def test_templates_need_the_flag_and_a_bad_one_affects_no_other(self):
-        self.put("own", self.ports[0], drain=None, **TEMPLATES)
+        self.put("own", self.ports[0], drain=RELOAD_DRAIN, **TEMPLATES)
         self.put("bad", self.ports[1], instances=0, BACKEND_HEAD="no-such-word")
         self.await_note("which needs --allow_template_labels")
         self.assertEqual(fetch(self.ports[0]).status, 0)
@@ -139,7 +139,7 @@ class LabelsTest(BridgeTest):
         self.await_note("unknown keyword")
         self.put("plain", self.ports[2])
         with Load(self.ports[:1], keep_alive=False) as load:
-            self.put("own", self.ports[0], "2", drain=None, **TEMPLATES)
+            self.put("own", self.ports[0], "2", drain=RELOAD_DRAIN, **TEMPLATES)
             self.await_deployments()
         self.assertEqual(load.failures(), [])
         self.assertEqual(load.replies[-1].json["revision"], "2")
