@@ -21,12 +21,6 @@ PULLS = {
     "login": f"FROM {PRIVATE}/base",
     "docker-login": f"FROM {PRIVATE}/base\nCOPY --link package.json /",
 }
-# The test's registry stands for Docker Hub.
-HUB = f"""[[registry]]
-prefix = "docker.io"
-location = "{founded.REGISTRY}/hub"
-insecure = true
-"""
 LIST_FILES = r"""
 cd $(mktemp -d); docker export $(docker create seen:it true) | tar -xp out
 find out -printf '%p %y %m %U:%G %l\n' -type f -exec md5sum {} + | sort"""
@@ -46,10 +40,10 @@ class DockerfilesTest(unittest.TestCase):
             git_server.GitServer(site.directory / "all"))
         self.host = site.boot(1)
         self.master = f"{site.ip(self.host)}:5050"
-        founded.write(self.host, {"login": git_server.LOGIN, "hub.conf": HUB,
+        founded.write(self.host, {"login": git_server.LOGIN,
                                   "variables": "TOKEN=word"})
+        founded.mirror_hub(self.host)
         founded.run(self.host, f"""
-            mv hub.conf /etc/containers/registries.conf.d/
             rm /etc/mesos-agent/insecure_registries
             mesos init
             mkdir trust; cp /etc/mesos-security/ca.pem trust/ca.crt

@@ -40,7 +40,6 @@ TREES = {
     "keepalived": (DEBIAN_12, _HOST, "keepalived"),
     "wireguard": (DEBIAN_12, _HOST, "wireguard-go, wireguard-tools"),
     "without images": (DEBIAN_12, f"{_BASE}, {_TRANSFERS}, busybox"),
-    "without transfers": (DEBIAN_12, f"{_BASE}, {_IMAGES_AND_HTTPS}"),
     "docker": (DEBIAN_13, _DOCKER),
     "builders": (DEBIAN_13, _DOCKER,
                  "buildah, docker-buildx, docker-registry, git, netavark"),
@@ -171,14 +170,7 @@ def servers_image() -> pathlib.Path:
     return image(*_SERVERS_IMAGE, declared_as="servers image")
 
 
-def stack_images() -> pathlib.Path:
-    """The directory with the example stack's OCI images."""
-    script = pathlib.Path("prod/examples/stack/images.sh")
-
-    def make(directory: pathlib.Path) -> None:
-        directory.mkdir()
-        subprocess.run(["unshare", "--mount", script, f"oci:{directory}"],
-                       check=True)
-
-    return cache.download("stack images", _name(script.read_text()),
-                          "the stack's images", make)
+def stack_image() -> pathlib.Path:
+    """Has the packages in the last line of the example stack's Dockerfile."""
+    text = pathlib.Path("prod/examples/stack/Dockerfile").read_text()
+    return image(*text.splitlines()[-1].split(), declared_as="stack images")

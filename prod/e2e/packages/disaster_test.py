@@ -18,8 +18,7 @@ from prod.e2e.packages import founded, postgres, tutorial
 from prod.e2e.packages.support import eventually
 
 S3_PORT = 9000
-VARIABLES = ("export AWS_ACCESS_KEY_ID=id AWS_SECRET_ACCESS_KEY=key "
-             f"REGISTRY={founded.REGISTRY}\n")
+VARIABLES = "export AWS_ACCESS_KEY_ID=id AWS_SECRET_ACCESS_KEY=key\n"
 AUTHORITY = "cat /etc/mesos-security/ca.pem"
 VOLUMES = "/var/lib/mesos-agent/volumes"
 
@@ -168,7 +167,9 @@ class DisasterTest(unittest.TestCase):
     def test_everything_comes_back(self):
         self.join(self.shell("mesos init"))
         self.shell(next(block.script for block in tutorial.blocks()
-                        if "database" in block.heading))
+                        if "database" in block.heading)
+                   .replace("=patroni", "=" + postgres.IMAGE)
+                   .replace("--build", "--no-build"))
         self.shell("mesos user add ada")
         self.build_a_project()
         self.sql("create table orders as select generate_series(1, 1000)")

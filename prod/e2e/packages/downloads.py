@@ -49,7 +49,7 @@ DOWNLOADS = {
     "postgres image": Download(postgres.image, "hosts"),
     "servers image": Download(debian_trees.servers_image, "hosts"),
     "site image": Download(debian_trees.site_image, "hosts"),
-    "stack images": Download(debian_trees.stack_images, "hosts"),
+    "stack images": Download(debian_trees.stack_image, "hosts"),
 }
 
 

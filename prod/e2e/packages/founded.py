@@ -24,6 +24,8 @@ from prod.e2e.packages import debian_trees, machine, support
 _REGISTRY_PORT = 5000
 REGISTRY = f"{hosts.OPERATOR_IP}:{_REGISTRY_PORT}"
 BUSYBOX = REGISTRY + "/busybox"
+# A test host's root is an overlay, which cannot hold the builder's.
+BUILDER = "export STORAGE_DRIVER=vfs BUILDAH_ISOLATION=chroot\n"
 
 
 def layers(name: str = "host") -> list[pathlib.Path]:
@@ -71,6 +73,21 @@ def write(host: machine.Machine, files: dict[str, str]) -> None:
         file = host.root / "root" / name
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(text)
+
+
+def mirror_hub(host: machine.Machine, address: str = REGISTRY) -> None:
+    """That registry's hub/ stands for Docker Hub."""
+    (host.root / "etc/containers/registries.conf.d/hub.conf").write_text(
+        '[[registry]]\nprefix = "docker.io"\ninsecure = true\n'
+        f'location = "{address}/hub"\n')
+
+
+def push_debian(hub: registry.Registry, root: bytes) -> None:
+    """Tests cannot download, so the apt-get of this debian:12 only checks that
+    `root` has the packages."""
+    apt = b'#!/bin/bash\n[ $1 = update ] || dpkg -s "${@:4}" >/dev/null\n'
+    hub.push("hub/library/debian:12", [
+        root, registry.tar(registry.Entry("usr/bin/apt-get", apt, 0o755))])
 
 
 def install(host: machine.Machine, packages: list[pathlib.Path]) -> None:

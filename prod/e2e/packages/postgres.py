@@ -43,7 +43,7 @@ def slim(root: bytes) -> bytes:
     with tarfile.open(fileobj=whole) as source, \
             tarfile.open(fileobj=kept, mode="w") as target:
         for member in source:
-            if not _LEFT_OUT.search(member.name):
+            if not _LEFT_OUT.search(member.name) and not member.isdev():
                 target.addfile(member, source.extractfile(member)
                                if member.isfile() else None)
     return kept.getvalue()

@@ -19,16 +19,16 @@ ROW = re.compile(r"^\d{4}-\d\d-\d\d [\d:.]+(?=\n)", re.M)
 
 class PostgresTest(unittest.TestCase):
     def setUp(self):
-        self.site = self.enterContext(founded.Site())
-        postgres.push(self.site.registry, postgres.layer())
+        self.site = self.enterContext(founded.Site(founded.layers("builds")))
+        founded.push_debian(self.site.registry, postgres.layer())
         self.hosts = {self.site.ip(host): host
                       for host in self.site.found(masters=3)}
         self.operator = self.hosts["10.0.0.1"]
+        founded.mirror_hub(self.operator)
         self.acknowledged = set()
 
     def shell(self, script):
-        return founded.run(self.operator,
-                           f"REGISTRY={founded.REGISTRY}\n{script}")
+        return founded.run(self.operator, founded.BUILDER + script)
 
     def replicas(self, service="postgres"):
         return json.loads(self.operator.run(

@@ -4,21 +4,22 @@ The registry and the ACME server run in this test's network, which has no route
 to the outside.
 """
 
+import base64
 import contextlib
 import json
 import pathlib
 import re
 import shutil
-import subprocess
 import sys
 import threading
 import time
 import unittest
 
 from prod.e2e.harness import hosts
-from prod.e2e.images.registry import Registry
+from prod.e2e.images.registry import Registry, busybox_layer
 from prod.e2e.marathon_haproxy.acme import Pebble
-from prod.e2e.packages import debian_trees, machine, support, tutorial
+from prod.e2e.packages import (debian_trees, founded, git_server, machine,
+                               postgres, support, tutorial)
 from prod.e2e.packages.support import eventually
 
 EXAMPLE = pathlib.Path("prod/examples/stack")
@@ -26,10 +27,10 @@ SITE = "shop.test"
 
 
 def setUpModule():
-    global LAYERS, IMAGES
+    global LAYERS, IMAGE
     support.require_root()
-    IMAGES = debian_trees.stack_images()
-    LAYERS = debian_trees.tree("without transfers")
+    IMAGE = debian_trees.stack_image()
+    LAYERS = debian_trees.tree("builds")
     hosts.require()
 
 
@@ -54,11 +55,8 @@ class StackTest(unittest.TestCase):
     def serve_images(self):
         registry = Registry(self.directory / "registry", bind="0.0.0.0")
         self.addCleanup(registry.stop)
-        for image in IMAGES.iterdir():
-            subprocess.run(
-                ["skopeo", "copy", "-q", "--dest-tls-verify=false",
-                 f"oci:{image}", f"docker://{registry.address}/{image.name}"],
-                check=True)
+        founded.push_debian(registry, postgres.slim(IMAGE.read_bytes()))
+        registry.push("hub/library/busybox:1.36", [busybox_layer()])
         return hosts.OPERATOR_IP + ":" + registry.address.partition(":")[2]
 
     def boot(self, number):
@@ -72,8 +70,8 @@ class StackTest(unittest.TestCase):
                      self.pebble.root_file])
         host.run(f"""tar -xf quorate-*.tar.gz; quorate-*/install.sh
             cat *.pem >> /etc/ssl/certs/ca-certificates.crt
-            echo 10.0.0.2 {SITE} >> /etc/hosts
-            echo {self.registry} > /etc/mesos-agent/insecure_registries""")
+            echo 10.0.0.2 {SITE} >> /etc/hosts""")
+        founded.mirror_hub(host, self.registry)
         return host
 
     def say(self, text):
@@ -82,7 +80,7 @@ class StackTest(unittest.TestCase):
 
     def run_script(self, script):
         output = self.operator.run(
-            f"REGISTRY={self.registry} SITE={SITE} EMAIL=ops@{SITE} "
+            f"{founded.BUILDER}SITE={SITE} EMAIL=ops@{SITE} "
             f"ACME_SERVER={self.pebble.url}; exec 2>&1\n{script}")
         self.say(f"{script}\n{output}")
         return output
@@ -134,6 +132,21 @@ class StackTest(unittest.TestCase):
                 thread.join()
             self.say(f"{len(answers)} answers, and the failures {failures}")
 
+    def push_to_git(self):
+        git = self.enterContext(git_server.GitServer(self.directory / "blog"))
+        git.git("config", "http.receivepack", "true")
+        git.git("config", "receive.denyCurrentBranch", "ignore")
+        login = base64.b64encode(git_server.LOGIN.encode()).decode()
+        founded.write(self.operator, {
+            "token.txt": git_server.LOGIN,
+            "git.conf": "[user]\nname = test\nemail = test@test\n"
+                        f"[http]\nextraHeader = Authorization: Basic {login}"})
+        self.assertIn("first post", self.run_script(
+            f"export GIT_CONFIG_GLOBAL=/root/git.conf REPOSITORY={git.url}\n"
+            + tutorial.blocks()[-1].script))
+        eventually(lambda: self.assertIn("second post", self.operator.run(
+            "curl -fsS 127.0.0.1:8089")), seconds=300)
+
     def lose_a_host(self):
         [database] = self.tasks("db").values()
         lost = min(set(self.tasks("web").values()) - {database})
@@ -176,6 +189,7 @@ class StackTest(unittest.TestCase):
         self.assertEqual(failures, [])
         self.assertEqual(self.tasks("db", "cache"), stateful)
 
+        self.push_to_git()
         self.lose_a_host()
         self.run_script("mesos https")
         self.assertEqual(self.pebble.process.log.read_text().count(

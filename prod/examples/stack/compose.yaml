@@ -1,5 +1,4 @@
-# A site that counts orders. images.sh makes its images, and docs/tutorial.md
-# deploys it.
+# A site that counts orders. docs/tutorial.md deploys it.
 name: shop
 
 x-replicated: &replicated
@@ -14,7 +13,7 @@ x-replicated: &replicated
 services:
   proxy:
     <<: *replicated
-    image: ${REGISTRY:?}/nginx
+    image: shop
     command: /usr/sbin/nginx
     stop_signal: SIGQUIT
     volumes: [./nginx.conf:/etc/nginx/nginx.conf:ro]
@@ -28,7 +27,8 @@ services:
 
   web:
     <<: *replicated
-    image: ${REGISTRY:?}/python
+    build: .
+    image: shop
     command: python3 /web/server.py
     user: www-data
     volumes: [./web:/web:ro]
@@ -39,7 +39,7 @@ services:
       cache: {condition: service_started}
 
   migrate:
-    image: ${REGISTRY:?}/postgresql
+    image: shop
     command:
       - sh
       - -c
@@ -53,7 +53,7 @@ services:
       db: {condition: service_healthy}
 
   db:
-    image: ${REGISTRY:?}/postgresql
+    image: shop
     command:
       - sh
       - -ec
@@ -76,7 +76,7 @@ services:
       start_period: 2m
 
   cache:
-    image: ${REGISTRY:?}/redis
+    image: shop
     command: [redis-server, --protected-mode, "no", --save, ""]
     user: redis
     networks: [back]
