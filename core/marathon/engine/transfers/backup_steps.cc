@@ -441,6 +441,8 @@ Transfer::Done Transfer::Seal() {
   }
   forgotten_ = std::move(forgotten);
   forgotten_.resize(std::min(forgotten_.size(), kMaxForgottenAtOnce));
+  // A successor whose own attempt fails must not list the removed backups.
+  SaveTransfer(context_, record_);
   return forgotten_.empty() ||
          Then({{"removing old backups", &Transfer::Forget, "forget"}});
 }
