@@ -1,4 +1,5 @@
-# A site that counts orders. docs/tutorial.md deploys it.
+# A site that counts orders. docs/tutorial.md builds one image for all of its
+# services. With REGISTRY, they pull the images that images.sh has pushed there.
 name: shop
 
 x-replicated: &replicated
@@ -13,7 +14,7 @@ x-replicated: &replicated
 services:
   proxy:
     <<: *replicated
-    image: shop
+    image: ${REGISTRY:-shop}${REGISTRY:+/nginx}
     command: /usr/sbin/nginx
     stop_signal: SIGQUIT
     volumes: [./nginx.conf:/etc/nginx/nginx.conf:ro]
@@ -28,7 +29,7 @@ services:
   web:
     <<: *replicated
     build: .
-    image: shop
+    image: ${REGISTRY:-shop}${REGISTRY:+/python}
     command: python3 /web/server.py
     user: www-data
     volumes: [./web:/web:ro]
@@ -39,7 +40,7 @@ services:
       cache: {condition: service_started}
 
   migrate:
-    image: shop
+    image: ${REGISTRY:-shop}${REGISTRY:+/postgresql}
     command:
       - sh
       - -c
@@ -53,7 +54,7 @@ services:
       db: {condition: service_healthy}
 
   db:
-    image: shop
+    image: ${REGISTRY:-shop}${REGISTRY:+/postgresql}
     command:
       - sh
       - -ec
@@ -76,7 +77,7 @@ services:
       start_period: 2m
 
   cache:
-    image: shop
+    image: ${REGISTRY:-shop}${REGISTRY:+/redis}
     command: [redis-server, --protected-mode, "no", --save, ""]
     user: redis
     networks: [back]
