@@ -189,9 +189,13 @@ void RestartLeaders(Model& m) {
   // No kept volume may expire between the two readings.
   if (m.Knob("steps-expiry") != 0 && m.has_transfers)
     m.stack.world.RunFor(kShortRetention + kPeriod);
-  m.checks.Await("the warning about a late port ends", kRecoveryTime, [&] {
+  // That wait and the minimum uptime after it outlast a cancelled deployment.
+  m.checks.Await("the wait for a late port ends", kRecoveryTime, [&] {
     const std::string apps = json::ToText(m.Ask("/v2/quorate/apps"));
-    return absl::StrContains(apps, "does not listen") ? apps : "";
+    const bool is_waiting = absl::StrContains(apps, "does not listen") ||
+                            absl::StrContains(apps, "not yet listening") ||
+                            absl::StrContains(apps, "not yet up for");
+    return is_waiting ? apps : "";
   });
   const std::string changes = ChangesAfter(m.stack, m.client, m.random(), [&] {
     std::vector<Node*> left = {product.cluster.Leader(),
