@@ -124,8 +124,11 @@ class DryRunTest(unittest.TestCase):
             folder = self.new_folder() / "shop"
             folder.mkdir()
             for name, content in files.items():
-                (folder / name).parent.mkdir(parents=True, exist_ok=True)
-                (folder / name).write_text(NAMED_REGISTRY.sub(r"\1", content))
+                # Some examples write to /etc, which the test must not do.
+                file = (folder / name.lstrip("/")).resolve()
+                self.assertIn(folder.resolve(), file.parents, example.place)
+                file.parent.mkdir(parents=True, exist_ok=True)
+                file.write_text(NAMED_REGISTRY.sub(r"\1", content))
             for command in deploys:
                 with self.subTest(example.place):
                     flags = wanted - set(command)
