@@ -87,7 +87,8 @@ class ContainerTest(SystemTest):
         (own / "containers.conf").write_text(
             '[containers]\nnetns = "host"\ndefault_ulimits = []\n'
             '[engine]\ncgroup_manager = "cgroupfs"\nevents_logger = "none"\n'
-            f'tmp_dir = "{own}/tmp"\n')
+            # crun refuses a machine with both versions of cgroups.
+            f'runtime = "runc"\ntmp_dir = "{own}/tmp"\n')
         self.variables = {
             "PATH": "/usr/sbin:" + os.defpath, "HOME": str(own),
             "CONTAINERS_STORAGE_CONF": str(own / "storage.conf"),
