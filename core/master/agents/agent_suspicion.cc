@@ -2,7 +2,6 @@
 
 #include <glog/logging.h>
 
-#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>
@@ -20,12 +19,6 @@ namespace {
 // retransmission comes at about 6.4 s.
 constexpr io::Duration kSuspicionRound = std::chrono::seconds(2);
 constexpr int kSilentRounds = 4;
-
-bool AsksForSuspects(const Framework& framework) {
-  return std::ranges::any_of(
-      framework.info.labels().labels(),
-      [](const auto& label) { return label.key() == wire::kSuspectedAgents; });
-}
 
 }  // namespace
 
@@ -54,7 +47,8 @@ void AgentSuspicion::RunRound() {
   // A disconnected framework counts: its leader may have died with an agent.
   std::vector<Framework*> listeners;
   for (const auto& [id, framework] : context_.cluster.frameworks()) {
-    if (AsksForSuspects(*framework)) listeners.push_back(framework.get());
+    if (wire::AsksForSuspects(framework->info))
+      listeners.push_back(framework.get());
   }
   if (!std::exchange(probing_, !listeners.empty()) && !probing_) return;
   std::vector<absl::string_view> ids;

@@ -8,6 +8,7 @@
 #include "core/master/state/events.h"
 #include "core/master/state/subscriber.h"
 #include "core/wire/pending_end.h"
+#include "core/wire/suspected_agents.h"
 
 namespace quorate::master {
 namespace {
@@ -195,6 +196,19 @@ void ReconcileListed(Context& context, Framework& framework,
 void ReconcileTask(Context& context, Framework& framework,
                    const std::string& task_id, const std::string& agent_id) {
   AnswerWhenLeading(context, framework, {{task_id, agent_id}});
+}
+
+void ReportRecoveredTasks(Context& context, const Agent& agent) {
+  for (const auto& [framework_id, ids] : agent.tasks) {
+    Framework& framework = *context.cluster.FindFramework(framework_id);
+    if (ids.empty() || !framework.connected() ||
+        !wire::AsksForSuspects(framework.info))
+      continue;
+    std::vector<Asked> listed;
+    listed.reserve(ids.size());
+    for (const std::string& id : ids) listed.push_back({id, agent.id});
+    ReconcileListed(context, framework, std::move(listed));
+  }
 }
 
 void Reconcile(Context& context, Framework& framework,

@@ -29,6 +29,10 @@ void ReconcileOperations(
     Context& context, Framework& framework,
     const mesos::v1::scheduler::Call::ReconcileOperations& call);
 
+// Reports the tasks of an agent that a new master has waited for, to the
+// frameworks that may have forgotten them (core/wire/suspected_agents.h).
+void ReportRecoveredTasks(Context& context, const Agent& agent);
+
 }  // namespace quorate::master
 
 #endif  // QUORATE_CORE_MASTER_TASKS_RECONCILIATION_H_

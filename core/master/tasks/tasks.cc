@@ -530,6 +530,8 @@ void Tasks::OnReregistered(Agent& agent, const wire::ReregisterAgent& message) {
       listed.insert({framework->id, task.task_info().task_id().value()});
     Readmit(agent, *framework, task);
   }
+  if (context_.cluster.recovered_agents().contains(agent.id))
+    ReportRecoveredTasks(context_, agent);
   ReadmitExecutors(agent, message);
   // The unreachable tasks that the agent did not report are gone.
   GiveUpUnreachable(agent.id, {.reason = TaskStatus::REASON_AGENT_REREGISTERED,
