@@ -173,6 +173,8 @@ void OnEnded(Model& m, const Instance& instance) {
   if (!m.programs.running.contains(instance.spec.id)) return;
   Project& project = m.ProjectOf(instance.app);
   m.traffic.OnEnded(project, instance);
+  // A replacement may be unable to start.
+  if ((m.Obstructions() & ~kNoRepository) != 0) m.traffic.ForgetLosses();
   m.programs.OnEnded(instance);
   if (!instance.wait_status) {
     project.steady.erase(NameOf(instance.app));

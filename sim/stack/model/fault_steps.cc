@@ -228,7 +228,11 @@ bool CrashAnyProcess(Model& m, bool is_agent_sound) {
   const io::Instant began = m.now();
   m.Note(process->ToString() + " crashes");
   m.traffic.Disturb(process->app);
-  if (!was_steady || began < process->started + 10s)
+  const bool may_lack_restarts =
+      project.releases.at(process->revision).restart == "on-failure:3" &&
+      std::ranges::count(m.stack.instances.history(), process->spec.id,
+                         [](const Instance& each) { return each.spec.id; }) > 3;
+  if (!was_steady || began < process->started + 10s || may_lack_restarts)
     project.ailing.insert(name);
   Kiosk::Crash(*process);
   if (project.ailing.contains(name) || project.is_group) return true;

@@ -126,6 +126,7 @@ bool RestoreCluster(Model& m) {
     if (facts != 0) m.Disturb(project);
   }
   m.shown_events.clear();
+  m.awaits_volume_lists = true;
   StartRestored(m, with_masters);
   if (had_faults) m.stack.faults.Begin();
   return true;

@@ -172,6 +172,8 @@ class Model {
   std::vector<std::shared_ptr<SpareHost>> spares;
   bool has_former_server = false;  // It boots at the next checkpoint.
   bool has_transfers = false;      // Some command may have begun one.
+  // A restored Marathon opens no volume until every host has listed its copies.
+  bool awaits_volume_lists = false;
   // It is called at every tick, and must not run the world.
   std::function<void()> on_tick;
 

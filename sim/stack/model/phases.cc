@@ -323,6 +323,7 @@ void Recover(Model& m) {
     m.stack.world.RunFor(kTimeToCatchUp);
     if (FindUnrecovered(m).empty()) m.checks.OnRecovered();
   }
+  m.awaits_volume_lists &= m.stack.faults.lasting().has_value();
   m.out_of_touch.clear();
   m.traffic.outdated.clear();
   // A stalled server may still read a request.

@@ -394,8 +394,8 @@ Transfer::Done Transfer::ChooseTarget() {
   return absl::UnavailableError(
       absl::StrCat("no offer in the role '", volume_->Role(), "' came from ",
                    record_.to().empty() ? "another agent" : record_.to(),
-                   "; see 'mesos status' for agents that are full or drained, "
-                   "and check the role's quota"));
+                   "; see 'mesos status' for agents that are down, full or "
+                   "drained, and check the role's quota"));
 }
 
 // A volume does not return to a drained host. Its users could not start there,
