@@ -25,7 +25,7 @@ from prod.e2e.harness import harness, hosts
 from prod.e2e.packages import cache, debian_trees, machine, support, tutorial
 
 # As Debian's installer sets them up; debootstrap leaves out the last two.
-_SOURCES = """\
+SOURCES = """\
 deb http://deb.debian.org/debian bookworm main
 deb http://deb.debian.org/debian bookworm-updates main
 deb http://deb.debian.org/debian-security bookworm-security main
@@ -114,7 +114,7 @@ def main() -> None:
     layers = debian_trees.fresh()
     with debian_trees.scratch_directory() as directory, contextlib.closing(
             machine.Machine("fresh", layers, directory)) as host:
-        (host.root / "etc/apt/sources.list").write_text(_SOURCES)
+        (host.root / "etc/apt/sources.list").write_text(SOURCES)
         if options.way == "packages":
             _from_packages(host, options.directory)
         elif options.way == "readme":

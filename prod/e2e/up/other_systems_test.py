@@ -103,6 +103,7 @@ class ContainerTest(SystemTest):
         root = self.directory / "base"
         subprocess.run(["cp", "-a", *debian_trees.fresh("host"), root],
                        check=True)
+        (root / "etc/apt/sources.list").write_text(fresh_machine.SOURCES)
         # npm's registry may be behind a proxy with a local authority.
         for file in pathlib.Path("/", AUTHORITIES).glob("*.crt"):
             shutil.copy(file, root / AUTHORITIES)
