@@ -6,6 +6,8 @@ updates, and keeps everything it was told.
 """
 import http.client
 import json
+import os
+import pwd
 import queue
 import socket
 import threading
@@ -20,7 +22,8 @@ class Framework:
         self.masters = list(masters)  # [(ip, port)]
         self.timeout = timeout  # of one call
         self.info = {
-            "user": "root",
+            # The test's own: only root's agent can switch to another user.
+            "user": pwd.getpwuid(os.geteuid()).pw_name,
             "name": name,
             "roles": ["*"],
             "capabilities": [

@@ -4,6 +4,7 @@
 //   node run_task.js IP PORT COMMAND
 "use strict";
 
+const os = require("os");
 const { Scheduler, Mesos } = require("mesos-framework");
 
 const mesos = Mesos.getMesos();
@@ -13,6 +14,7 @@ const scheduler = new Scheduler({
   masterUrl: ip,
   port: Number(port),
   frameworkName: "node-client",
+  user: os.userInfo().username, // The library's default is root.
   masterConnectionTimeout: 30,
   logging: { path: process.env.TEST_TMPDIR || "/tmp", fileName: "node.log" },
   tasks: {

@@ -3,7 +3,9 @@
 import base64
 import hmac
 import json
+import os
 import pathlib
+import pwd
 import signal
 import subprocess
 import tempfile
@@ -20,6 +22,7 @@ SUBSCRIBE, TEARDOWN, ACCEPT, REVIVE, KILL = 1, 2, 3, 5, 6
 ACKNOWLEDGE, RECONCILE, UPDATE_FRAMEWORK = 8, 9, 17
 STARTING, RUNNING, FINISHED, FAILED, KILLED, LOST = range(6)
 OFFERS = ("ResourceOffers", "RescindResourceOffer")
+USER = pwd.getpwuid(os.geteuid()).pw_name
 KEY = base64.b64encode(bytes(32)).decode()
 CREDENTIALS = json.dumps({"credentials": [
     {"principal": "tim", "secret": "example"},
@@ -48,7 +51,7 @@ class Scheduler(Peer):
         self.id = None
 
     def subscription(self, force=False, suppressed=()):
-        info = {1: "root", 2: "libmesos", 4: 600.0, 5: 1}
+        info = {1: USER, 2: "libmesos", 4: 600.0, 5: 1}
         call = {2: SUBSCRIBE, 3: {1: info, 2: int(force), 3: list(suppressed)}}
         if self.id:
             call[1] = info[3] = {1: self.id}
