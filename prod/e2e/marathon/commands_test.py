@@ -73,24 +73,30 @@ class CommandsTest(MarathonTest):
         self.assertIn("the rollback succeeded", output)
         self.assertEqual(self.task_ids("a"), tasks)
 
-    @rights.root_needs("mounts")
+    @rights.needs("mounts")
     def test_a_one_shot_app_prepares_a_volume_or_fails_with_its_output(self):
+        mount = {
+            "containerPath": "data",
+            "mode": "RW",
+            "external": {"name": "schema"},
+        }
+        self.check_one_shot_app("data/table", [mount])
+
+    def test_a_one_shot_app_prepares_a_file_or_fails_with_its_output(self):
+        self.check_one_shot_app(self.cluster.folder / "table", [])
+
+    def check_one_shot_app(self, table, volumes):
         def shop(migration):
-            mount = {
-                "containerPath": "data",
-                "mode": "RW",
-                "external": {"name": "schema"},
-            }
             common = {
-                "container": {"type": "MESOS", "volumes": [mount]},
-                "env": {"RELEASE": migration},
+                "container": {"type": "MESOS", "volumes": volumes},
+                "env": {"RELEASE": migration, "TABLE": str(table)},
             }
             once = {"QUORATE_MODE": "once"}
             return [
                 sleeper("migrate", cmd=migration, labels=once, **common),
                 sleeper(
                     "web",
-                    cmd="test -e data/table && sleep 1000",
+                    cmd='test -e "$TABLE" && sleep 1000',
                     dependencies=["/migrate"],
                     **common,
                 ),
@@ -99,7 +105,7 @@ class CommandsTest(MarathonTest):
         broken = shop("echo step $((1 + 1)); echo row $((3 + 4)) >&2; exit 7")
         printed = r"(?s)\n  step 2\n.*  row 7\n"
         self.assertRegex(self.deploy_file(broken, status=FAILED), printed)
-        self.deploy_file(shop("touch data/table; echo created"))
+        self.deploy_file(shop('touch "$TABLE"; echo created'))
         self.assertRegex(self.mesos("apps"), r"/migrate +app +Completed +0/0")
         self.assertIn("Completed", self.mesos("why", "/migrate"))
         tasks = self.task_ids("web")

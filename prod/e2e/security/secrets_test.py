@@ -187,12 +187,16 @@ class SecretsTest(SecuredClusterTest):
         change("DELETE", True)
 
     def start_app(self, name):
+        """It also has the secret in a volume, if the agent can mount one."""
+        value, volumes = "$PASSWORD", []
+        if rights.has("mounts"):
+            value = "$(cat password)"
+            volumes = [{"containerPath": "password", "secret": "db"}]
         self.marathon("/v2/apps", "POST", {
             "id": name, "cpus": 0.1, "mem": 32, "backoffSeconds": 3600,
-            "cmd": IS_VALUE % "$(cat password)" + " && sleep 1000",
+            "cmd": IS_VALUE % value + " && sleep 1000",
             "env": {"PASSWORD": {"secret": "db"}},
-            "container": {"type": "MESOS", "volumes": [
-                {"containerPath": "password", "secret": "db"}]},
+            "container": {"type": "MESOS", "volumes": volumes},
             "secrets": {"db": {"source": "shop/db"}},
             "healthChecks": [{"protocol": "COMMAND", "intervalSeconds": 2,
                               "timeoutSeconds": 1, "delaySeconds": 0,
@@ -275,12 +279,13 @@ class SecretsTest(SecuredClusterTest):
         self.assertIn("not all apps and jobs were searched", output)
         self.assertIn("is used by /shop/pod, /shop/web, whose", output)
 
-    @rights.root_needs("mounts")  # For the volume of a secret.
     def test_secrets(self):
         self.check_commands()
         self.rotate_key()
         self.back_up_and_restart_the_leader()
 
+        with self.subTest("in a volume"):
+            rights.require("mounts")  # Reports what start_app leaves out.
         self.start_app("/shop/web")
         self.start_app("/pay/web")
         self.marathon("/v2/pods", "POST", {
