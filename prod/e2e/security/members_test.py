@@ -80,8 +80,21 @@ class MembersTest(SecuredClusterTest):
         path.write_text(json.dumps(definition))
         self.mesos_of(user)("deploy --detach", str(path))
         if "id" in definition:
-            prefix = definition["id"][1:].replace("/", "_")
-            await_true(prefix + " runs", lambda: self.task_of(prefix))
+            await_true(definition["id"] + " runs",
+                       lambda: "TASK_RUNNING" in self.task_states(definition))
+
+    def task_states(self, definition):
+        """Asks Marathon, which hears of a start after the master does.
+
+        A member's commands look there for the tasks that the master hides.
+        """
+        name, port = definition["id"], self.layout.marathon_port
+        if "containers" in definition:
+            pod = self.ask(port, f"/v2/pods{name}::status", self.admin).json
+            return [task["status"] for instance in pod["instances"]
+                    for task in instance["containers"]]
+        app = self.ask(port, f"/v2/apps{name}/tasks", self.admin).json
+        return [task["state"] for task in app["tasks"]]
 
     def start(self, user, *arguments):
         process = subprocess.Popen(
