@@ -3,6 +3,8 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -214,13 +216,20 @@ void NetworkStep::Connect(Launch& launch, const NetworkPlan& plan,
                           DefaultDnsOf(launch));
   if (!task.ok()) return done(task.status());
   task->membership = MembershipOfPlan(plan, launch.config.sandbox);
-  overlay_->Connect(launch.config.id, *std::move(task),
-                    [this, &launch, plan,
-                     done = std::move(done)](const absl::Status& status) {
-                      if (!status.ok())
-                        return done(Annotate(kCannotJoinCluster, status));
-                      ProvideNames(launch, plan, done);
-                    });
+  // The host and the namespace get their rules at the same time, because each
+  // change mostly waits for the kernel.
+  const Done on_either = [first =
+                              std::make_shared<std::optional<absl::Status>>(),
+                          done = std::move(done)](const absl::Status& status) {
+    if (first->has_value()) return done((*first)->ok() ? status : **first);
+    *first = status;
+  };
+  overlay_->Connect(
+      launch.config.id, *std::move(task),
+      [on_either](const absl::Status& status) {
+        on_either(status.ok() ? status : Annotate(kCannotJoinCluster, status));
+      });
+  ProvideNames(launch, plan, on_either);
 }
 
 absl::Status NetworkStep::AddNamespace(const Launch& launch,
