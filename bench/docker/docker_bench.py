@@ -72,7 +72,7 @@ class Bench:
     def _answer_time(self, system: systems.System) -> float:
         deadline = time.time() + PATIENCE_SECONDS
         while http_client.try_request(
-                (system.ip, PORT), "GET", "/", timeout=0.1).status != 200:
+                (system.ip, PORT), "GET", "/", timeout=0.03).status != 200:
             assert time.time() < deadline, system.name + " does not answer"
             time.sleep(0.005)
         return time.time()

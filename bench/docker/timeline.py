@@ -94,7 +94,7 @@ def measure(output: pathlib.Path) -> None:
     def answer() -> None:
         deadline = time.time() + TIMEOUT_SECONDS
         while http_client.try_request((site.ip(host), PORT), "GET", "/hosts",
-                                      timeout=0.1).status != 200:
+                                      timeout=0.03).status != 200:
             assert time.time() < deadline, "the service does not answer"
             time.sleep(0.005)
 
