@@ -502,7 +502,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
                        leader.status().message()));
     }
     leader_ = *std::move(leader);
-    isolation_.OnElected();
+    isolation_.OnElected(environment_.clock().Now() - handed_over_at_);
     CheckTerm();
     OnLeaderChanged();
   }
@@ -522,6 +522,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
         [this] { CheckTerm(); });
     if (isolation_.OnTick(!isolation.empty()) && candidate_.HasStandby()) {
       isolation_.OnHandover();
+      handed_over_at_ = environment_.clock().Now();
       Abdicate(isolation);
     }
   }
@@ -595,6 +596,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   std::unique_ptr<Leader> leader_;
   std::optional<TaskProxy> tasks_;  // Created on first use in each term.
   IsolationWatch isolation_;
+  io::Instant handed_over_at_;
   io::Timer term_check_;
   io::Timer abdication_;
   io::Timer leaderless_;

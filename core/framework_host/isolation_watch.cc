@@ -8,7 +8,7 @@ bool IsolationWatch::OnTick(bool isolated) {
   isolated_for_ = isolated ? isolated_for_ + kTick : io::Duration::zero();
   well_for_ = isolated ? io::Duration::zero() : well_for_ + kTick;
   if (well_for_ >= kRecovery) patience_ = kFirstPatience;
-  return isolated_for_ >= patience_;
+  return isolated_for_ >= std::max(kFirstPatience, patience_ - waited_);
 }
 
 void IsolationWatch::OnHandover() {

@@ -2,7 +2,8 @@
 //
 // The leader cannot know whether a standby would do better: the masters may be
 // down. Each handover therefore makes this instance wait four times as long
-// before its next one, until it has led for a minute without trouble.
+// before its next one, until it has led for a minute without trouble. Its time
+// as a standby counts towards that wait, so an old outage delays no handover.
 
 #ifndef QUORATE_CORE_FRAMEWORK_HOST_ISOLATION_WATCH_H_
 #define QUORATE_CORE_FRAMEWORK_HOST_ISOLATION_WATCH_H_
@@ -21,7 +22,10 @@ class IsolationWatch {
   static constexpr io::Duration kMaxPatience = std::chrono::hours(1);
   static constexpr io::Duration kRecovery = std::chrono::minutes(1);
 
-  void OnElected() { isolated_for_ = well_for_ = {}; }
+  void OnElected(io::Duration since_handover = {}) {
+    isolated_for_ = well_for_ = {};
+    waited_ = since_handover;
+  }
   // Call this after each kTick of a term. Returns true if the leader has been
   // isolated for long enough. A stall of the process counts as one tick.
   bool OnTick(bool isolated);
@@ -29,6 +33,7 @@ class IsolationWatch {
 
  private:
   io::Duration patience_ = kFirstPatience;
+  io::Duration waited_{};  // Before this term.
   io::Duration isolated_for_{};
   io::Duration well_for_{};
 };
