@@ -32,6 +32,17 @@ constexpr io::Duration kTimeToAnswer = std::chrono::seconds(3);
 // A judgement reads all instances, so those of a large service are batched.
 constexpr io::Duration kWakeDelayPerInstance = std::chrono::microseconds(200);
 
+// The kernel announces no new listener, and most programs open their ports just
+// after their start. The pauses therefore grow with the age of the process.
+io::Duration PortPollOf(const Instance& instance, io::WallTime now) {
+  constexpr io::Duration kFirstPoll = std::chrono::milliseconds(20);
+  const Task& task = instance.tasks.front();
+  if (!instance.awaits_ports || !task.started_at) return kIdlePoll;
+  const io::Duration age =
+      now - task.process.restarted_at.value_or(*task.started_at);
+  return std::max(std::chrono::abs(age) / 2, kFirstPoll);
+}
+
 bool IsWatched(const RunSpecPtr& spec) {
   return spec && PoliciesOf(*spec).must_answer && !RunsOnce(*spec);
 }
@@ -522,7 +533,13 @@ void ServiceWatch::Poll(const Workload& workload, Watched& entry,
       (has_successor && !verdict.HasExpired()))
     interval = kUrgentPoll;
 
-  for (const Instance* each : pending) entry.survey.Ask(*each, interval);
+  io::Duration pause = interval;
+  for (const Instance* each : pending) {
+    const io::Duration own =
+        std::min(interval, PortPollOf(*each, context_.clock.WallNow()));
+    entry.survey.Ask(*each, own);
+    pause = std::min(pause, own);
+  }
   // One new instance tells the deployment when an address begins to answer.
   bool shows_addresses = workload.deploying;
   for (const auto& [id, each] : workload.instances.all()) {
@@ -542,10 +559,10 @@ void ServiceWatch::Poll(const Workload& workload, Watched& entry,
   }
   // An answer must not put off the next question.
   const io::Instant now = context_.clock.Now();
-  if (entry.poll_at > now && entry.poll_at <= now + interval) return;
-  entry.poll_at = now + interval;
+  if (entry.poll_at > now && entry.poll_at <= now + pause) return;
+  entry.poll_at = now + pause;
   entry.poll = context_.clock.RunAfter(
-      interval, [this, id = workload.id] { Judge(std::string(id)); });
+      pause, [this, id = workload.id] { Judge(std::string(id)); });
 }
 
 }  // namespace quorate::marathon
