@@ -239,7 +239,8 @@ def parse() -> argparse.Namespace:
                         help="instead measures each program of an empty host")
     parser.add_argument("--trace", type=pathlib.Path, metavar="/PATH",
                         help="instead writes a trace for Perfetto of a first "
-                             "deployment, a killed container and scaling")
+                             "deployment, a killed container, an upgrade and "
+                             "scaling")
     return parser.parse_args()
 
 

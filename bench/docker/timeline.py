@@ -1,4 +1,4 @@
-"""Traces a first deployment, a killed container and scaling, for Perfetto.
+"""Traces a deployment, a killed container, an upgrade and scaling.
 
 Each process that started is a slice, from the kernel's records in `perf`. Each
 line of the host's journal is an instant, on the track of its daemon.
@@ -25,7 +25,8 @@ ROLL_CALL = hosts.OPERATOR_IP, 8002
 REPLICAS = 30
 TIMEOUT_SECONDS = 60
 SERVICES: dict[str, dict[str, object]] = {
-    "web": {"command": "httpd -f -h /etc", "ports": [f"{PORT}:80"]},
+    "web": {"command": "httpd -f -h /etc", "ports": [f"{PORT}:80"],
+            "environment": ["RELEASE=${RELEASE:-1}"], "stop_signal": "SIGKILL"},
     "worker": {"command": ["sh", "-c", "nc %s %d; exec sleep 1d" % ROLL_CALL]}}
 _RECORD = re.compile(r"([\d.]+): PERF_RECORD_(?:COMM exec: (.*):|EXIT\()"
                      r"(\d+)[/:]\3\b")
@@ -102,13 +103,14 @@ def measure(output: pathlib.Path) -> None:
         for _ in range(count):
             server.accept()[0].close()
 
-    def follow(title: str, script: str, wait: Callable[[], None]) -> Step:
-        """The path begins at the time that the script prints first."""
+    def follow(title: str, script: str, wait: Callable[[], None] | None) -> Step:
+        """The path begins at the time that the script prints first. Without
+        `wait`, it ends with the script."""
         with subprocess.Popen(host.argv(script), text=True,
                               stdout=subprocess.PIPE) as shell:
             assert shell.stdout
             began = float(shell.stdout.readline())
-            wait()
+            (wait or shell.wait)()
             ended = time.time()
             said = shell.stdout.read()
         assert shell.returncode == 0, said
@@ -132,7 +134,9 @@ def measure(output: pathlib.Path) -> None:
             time.sleep(11)  # An earlier end would count as a crash loop.
             paths.append(follow("a killed container",
                                 f"kill -KILL $(pidof httpd); {now}", answer))
-            time.sleep(3)
+            time.sleep(11)
+            paths.append(follow("an upgrade, until its command returns",
+                                f"{now}; RELEASE=2 mesos deploy web", None))
             paths.append(follow(
                 f"scaling from 1 to {REPLICAS}",
                 f"cd worker; {now}; mesos scale worker {REPLICAS}", roll_call))
