@@ -62,7 +62,8 @@ absl::StatusOr<Copy> ReadCopy(io::Disk& disk, const std::string& work_dir,
 }  // namespace
 
 absl::StatusOr<std::vector<Copy>> ReadCopies(io::Disk& disk,
-                                             const std::string& work_dir) {
+                                             const std::string& work_dir,
+                                             std::vector<std::string>* unread) {
   ASSIGN_OR_RETURN(const auto ids,
                    ListIfPresent(disk, volumes::CopiesDirectory(work_dir)));
   std::vector<Copy> copies;
@@ -74,6 +75,9 @@ absl::StatusOr<std::vector<Copy>> ReadCopies(io::Disk& disk,
     } else {
       // Its owner learns that it is missing, and the other volumes still work.
       LOG(ERROR) << "ignoring a named volume: " << copy.status().message();
+      if (unread != nullptr && !absl::IsNotFound(copy.status()) &&
+          !absl::IsDataLoss(copy.status()))
+        unread->push_back(id);
     }
   }
   return copies;

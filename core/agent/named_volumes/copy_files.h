@@ -18,9 +18,11 @@
 
 namespace quorate::agent {
 
-// Leaves out the directories whose creation has not been completed.
+// Leaves out the directories whose creation has not been completed. Those that
+// the disk has failed to read are left out too, and added to `unread`.
 absl::StatusOr<std::vector<volumes::Copy>> ReadCopies(
-    io::Disk& disk, const std::string& work_dir);
+    io::Disk& disk, const std::string& work_dir,
+    std::vector<std::string>* unread = nullptr);
 
 // Durably stores `copy`, and creates its directories if it is new.
 absl::Status WriteCopy(io::Disk& disk, const std::string& work_dir,

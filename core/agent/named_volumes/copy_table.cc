@@ -3,6 +3,8 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <chrono>
+#include <memory>
 #include <utility>
 
 #include "core/agent/named_volumes/copy_files.h"
@@ -11,6 +13,8 @@ namespace quorate::agent {
 namespace {
 
 using volumes::Copy;
+
+constexpr io::Duration kPauseAfterReadError = std::chrono::seconds(10);
 
 bool IsCurrent(const Copy& copy) {
   return copy.state() == Copy::OPEN || copy.state() == Copy::HELD;
@@ -36,20 +40,53 @@ void CopyTable::Observe(std::function<void()> observer) {
 bool CopyTable::Load() {
   if (loaded_ || std::exchange(loading_, true))
     return loaded_ && users_recovered_;
-  queue_.Run([this](io::Disk& disk) { return ReadCopies(disk, work_dir_); },
-             [this](const absl::StatusOr<std::vector<Copy>>& copies) {
-               loading_ = false;
-               if (!copies.ok()) {
-                 LOG(ERROR) << "cannot read the named volumes: "
-                            << copies.status().message();
-                 return;
-               }
-               for (const Copy& copy : *copies)
-                 entries_[copy.id()] = {.copy = copy, .exists = true};
-               loaded_ = true;
-               Notify();
-             });
+  const auto unread = std::make_shared<std::vector<std::string>>();
+  queue_.Run(
+      [this, unread](io::Disk& disk) {
+        return ReadCopies(disk, work_dir_, unread.get());
+      },
+      [this, unread](const absl::StatusOr<std::vector<Copy>>& copies) {
+        loading_ = false;
+        if (!copies.ok()) {
+          LOG(ERROR) << "cannot read the named volumes: "
+                     << copies.status().message();
+          return;
+        }
+        for (const Copy& copy : *copies)
+          entries_[copy.id()] = {.copy = copy, .exists = true};
+        loaded_ = true;
+        ReadAgainLater(*unread);
+        Notify();
+      });
   return false;
+}
+
+// A read error may pass. A missing or damaged copy is not looked for again,
+// because an operator may be halfway through putting it back.
+void CopyTable::ReadAgainLater(const std::vector<std::string>& ids) {
+  if (ids.empty()) return;
+  const auto unread = std::make_shared<std::vector<std::string>>();
+  const auto on_read = [this, ids, unread](
+                           const absl::StatusOr<std::vector<Copy>>& copies) {
+    if (!copies.ok()) return ReadAgainLater(ids);
+    const auto is_other = [&](const std::string& id) {
+      return std::ranges::count(ids, id) == 0;
+    };
+    for (const Copy& copy : *copies) {
+      if (!is_other(copy.id()))
+        entries_.try_emplace(copy.id(), Entry{.copy = copy, .exists = true});
+    }
+    std::erase_if(*unread, is_other);
+    ReadAgainLater(*unread);
+    Notify();
+  };
+  next_read_ = clock_.RunAfter(kPauseAfterReadError, [this, unread, on_read] {
+    queue_.Run(
+        [this, unread](io::Disk& disk) {
+          return ReadCopies(disk, work_dir_, unread.get());
+        },
+        on_read);
+  });
 }
 
 void CopyTable::Apply(const Copy& order) {

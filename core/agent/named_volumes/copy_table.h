@@ -60,6 +60,7 @@ class CopyTable {
   void OnUsersRecovered();
 
  private:
+  void ReadAgainLater(const std::vector<std::string>& ids);
   absl::Status CheckName(const volumes::Copy& order) const;
   bool IsMounted(const volumes::Copy& copy) const;
   void OnWritten(const volumes::Copy& order, const absl::Status& status);
@@ -75,6 +76,7 @@ class CopyTable {
   bool loading_ = false;
   bool loaded_ = false;
   bool users_recovered_ = false;
+  io::Timer next_read_;
   DiskQueue queue_;
   DiskQueue removal_queue_;  // A large volume takes long.
 };
