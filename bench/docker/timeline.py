@@ -103,7 +103,8 @@ def measure(output: pathlib.Path) -> None:
         for _ in range(count):
             server.accept()[0].close()
 
-    def follow(title: str, script: str, wait: Callable[[], None] | None) -> Step:
+    def follow(title: str, script: str,
+               wait: Callable[[], None] | None) -> Step:
         """The path begins at the time that the script prints first. Without
         `wait`, it ends with the script."""
         with subprocess.Popen(host.argv(script), text=True,
