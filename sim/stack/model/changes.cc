@@ -11,6 +11,24 @@
 namespace quorate::sim::stack::model {
 namespace {
 
+// If a deployment supersedes a deletion and then fails, a service returns to
+// the instances that it still had. After a failed upgrade, those may be older
+// than its definition.
+void AllowSurvivors(Model& m, Project& project) {
+  for (const std::string& name : project.halfway) {
+    const auto has_it = [&](const State& each) { return each.contains(name); };
+    if (!has_it(project.state) || std::ranges::all_of(project.possible, has_it))
+      continue;
+    for (const Instance* each : m.programs.Live(project.IdOf(name))) {
+      State state = project.state;
+      if (project.ReleaseOf(state.at(name)).container == each->revision)
+        continue;
+      state.at(name).release = each->revision;
+      project.possible.insert(std::move(state));
+    }
+  }
+}
+
 bool KeepsContainers(const Project& project, const std::string& name) {
   return project.state.contains(name) &&
          std::ranges::all_of(project.possible, [&](const State& next) {
@@ -25,6 +43,7 @@ bool KeepsContainers(const Project& project, const std::string& name) {
 Facts Permit(Model& m, Project& project, const Change& change,
              const Effect& effect) {
   const bool was_known = project.open_commands == 0;
+  AllowSurvivors(m, project);
   project.Allow(effect);
   Facts facts =
       (FactsOf(m, project) & ~If(was_known, kDeploying)) | change.facts;
