@@ -23,7 +23,7 @@ constexpr std::pair<const char*, const char*> kFlagsByProgram[] = {
      "docker_registry "
      "docker_stop_timeout fetcher_cache_size fetcher_max_size gc_delay "
      "gc_disk_headroom http_allowed_origins image_gc_config image_gc_delay "
-     "insecure_registries no_new_privileges"},
+     "insecure_registries no_new_privileges spare_host_udp_ports"},
     {"chronos",
      "cluster_name disable_after_failures failure_retry http_allowed_origins "
      "job_history_limit mesos_task_cpu mesos_task_disk mesos_task_mem "

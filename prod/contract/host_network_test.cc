@@ -35,7 +35,9 @@ std::string NewDirectory() {
 
 class LinuxHost final : public ContractHost {
  public:
-  LinuxHost() {
+  explicit LinuxHost(bool spares_udp_ports = true)
+      : network_(prod::NewLinuxHostNetwork(&loop_, NewDirectory(), "prod",
+                                           spares_udp_ports)) {
     WordsFrom(absl::Substitute(
         "ip link set lo up && ip link add wire up type veth peer name end && "
         "ip link set end up && ip address add $0/24 dev wire",
@@ -87,8 +89,7 @@ class LinuxHost final : public ContractHost {
 
  private:
   prod::EventLoop loop_;
-  const std::unique_ptr<io::HostNetwork> network_ =
-      prod::NewLinuxHostNetwork(&loop_, NewDirectory(), "prod");
+  const std::unique_ptr<io::HostNetwork> network_;
 };
 
 std::unique_ptr<ContractHost> NewLinuxHost() {
@@ -118,9 +119,7 @@ prod::UniqueFd ListenOnUdpPort9() {
   return server;
 }
 
-TEST(LinuxHostNetwork, AProgramOfTheHostKeepsAPublishedUdpPort) {
-  const auto host = NewLinuxHost();
-  if (host == nullptr) GTEST_SKIP() << "this needs root";
+void PublishUdpPort9(ContractHost& host) {
   Update update;
   Service& service =
       *(*update.add_changes() = EntryFor("service a")).mutable_service();
@@ -131,8 +130,26 @@ TEST(LinuxHostNetwork, AProgramOfTheHostKeepsAPublishedUdpPort) {
   service.mutable_udp_ports(0)->set_target(9);
   HostPlan plan;
   plan.Apply(update);
+  WritePlan(plan, host);
+}
+
+TEST(LinuxHostNetwork, APublishedUdpPortHidesAProgramThatIsNotSpared) {
+  if (unshare(CLONE_NEWNET) != 0) GTEST_SKIP() << "this needs root";
+  LinuxHost host(/*spares_udp_ports=*/false);
+  const prod::UniqueFd server = ListenOnUdpPort9();
+  PublishUdpPort9(host);
+  EXPECT_FALSE(host.BackendsOf(ContractHost::kAddress).empty());
+  const auto said = host.Run({"firewall", {"10.200.0.0/14", "none"}});
+  ASSERT_EQ(said.status(), absl::OkStatus());
+  EXPECT_EQ(said->find("UDP port 9;"), said->npos) << *said;
+  EXPECT_FALSE(host.BackendsOf(ContractHost::kAddress).empty());
+}
+
+TEST(LinuxHostNetwork, AProgramOfTheHostKeepsAPublishedUdpPort) {
+  const auto host = NewLinuxHost();
+  if (host == nullptr) GTEST_SKIP() << "this needs root";
   prod::UniqueFd server = ListenOnUdpPort9();
-  WritePlan(plan, *host);
+  PublishUdpPort9(*host);
   EXPECT_TRUE(host->BackendsOf(ContractHost::kAddress).empty());
   for (const bool listens : {false, true}) {
     server = listens ? ListenOnUdpPort9() : prod::UniqueFd();

@@ -78,8 +78,10 @@ void AnnounceTakenUdpPorts(Review& review) {
         continue;
       review.Announce(
           Consequence::Kind::kExposure, after->id,
-          absl::StrCat("It takes UDP port ", port,
-                       " on every host, unless a program of that host has it"));
+          absl::StrCat(
+              "It takes UDP port ", port,
+              " on every host, from any program that listens there, unless the "
+              "setting agent.spare_host_udp_ports is true"));
     }
   }
 }

@@ -287,6 +287,10 @@ void ProvisioningFlags::AddRuntimeFlags(flags::FlagSet* flags) {
 }
 
 void ProvisioningFlags::AddNetworkFlags(flags::FlagSet* flags) {
+  flags->Add(&spare_host_udp_ports_, "spare_host_udp_ports",
+             "Whether a program of this host keeps a UDP port that a service "
+             "publishes. Otherwise the service gets that traffic. 'mesos init' "
+             "sets it.");
   flags
       ->Add(
           &cni_config_dir_, "network_cni_config_dir",
@@ -386,10 +390,10 @@ void ProvisioningFlags::AddSteps(prod::EventLoop* loop,
       [loop, plugins = flags::SplitList(cni_plugins_dir_, ":")](auto&) {
         return prod::NewCniNetworks(loop, plugins);
       };
-  backends.host_network = [loop, programs,
+  backends.host_network = [loop, programs, spares = spare_host_udp_ports_,
                            directory = agent->runtime_dir](auto&) {
     return prod::NewLinuxHostNetwork(loop, directory + agent::kOverlayDirectory,
-                                     programs);
+                                     programs, spares);
   };
   const prod::RuntimeChoice runtime = prod::ChooseRuntime(
       oci_runtime_, containers != nullptr && containers->has_cgroups());

@@ -2,7 +2,7 @@
 # Carries out the actions of io/host_network.h. The agent writes this script into
 # its runtime directory, where the state of the actions is kept as well.
 #
-# usage: RESOLVER=PROGRAM host_network.sh ACTION [ARGUMENT...]
+# usage: RESOLVER=PROGRAM [SPARE_UDP_PORTS=true] host_network.sh ACTION [ARGUMENT...]
 set -eu
 PATH=$PATH:/usr/sbin:/sbin
 umask 077
@@ -381,11 +381,12 @@ udp_sockets() {
     ip != "*" && ip != "0.0.0.0" { print part[n], "ip daddr", ip; next }
     { print part[n] (n == 3 ? " iifname \"" part[2] "\"" : "") }' | sort -u
 }
+spares_udp_ports() { [ "${SPARE_UDP_PORTS-}" = true ]; }
 spare_sockets() { sed -n "s/..*/add rule ip $table host_sockets udp dport & accept/p"; }
 
 # Spares the sockets on the given UDP ports in the transaction that publishes them.
 write_rules() {
-  [ $# != 0 ] || exec nft -f -
+  if [ $# = 0 ] || ! spares_udp_ports; then exec nft -f -; fi
   taken=$(udp_sockets "$@")
   { cat && echo "$taken" | tee -a udp.taken | spare_sockets; } | nft -f -
 }
@@ -404,6 +405,12 @@ bridge_rules() {
 # udp.taken exists while any port is published. "check" reports a missing table.
 follow_udp_sockets() {
   taken=
+  if ! spares_udp_ports; then
+    # The agent has rewritten its rules, but flows may still lead to a spared socket.
+    [ ! -e udp.taken ] || awk 'NF { print $1 }' udp.taken | forget_flows -p udp --dport
+    rm -f udp.taken
+    return
+  fi
   map=$(nft -n list map ip "$table" published 2>/dev/null) || return 0
   ports=$(echo "$map" | grep -oE '[0-9]+ :' | tr -d ':\n')
   [ -n "$ports" ] || [ -e udp.taken ] || return 0

@@ -27,13 +27,13 @@ constexpr size_t kMaxScriptErrorBytes = 500;
 class LinuxHostNetwork final : public io::HostNetwork {
  public:
   LinuxHostNetwork(EventLoop* loop, std::string directory,
-                   const std::string& launcher_dir)
+                   const std::string& launcher_dir, bool spares_udp_ports)
       : tools_(loop),
         rule_events_(loop),
         directory_(std::move(directory)),
         script_(directory_ + "/host_network.sh"),
-        resolver_(std::filesystem::absolute(launcher_dir + "/mesos-resolver")) {
-  }
+        resolver_(std::filesystem::absolute(launcher_dir + "/mesos-resolver")),
+        spares_udp_ports_(spares_udp_ports) {}
 
   std::unique_ptr<io::Job> Run(const io::HostCall& call,
                                OnOutput done) override {
@@ -50,6 +50,8 @@ class LinuxHostNetwork final : public io::HostNetwork {
     ToolCall tool{.arguments = {"/bin/sh", script_, call.action},
                   .environment = {"RESOLVER=" + resolver_},
                   .input = call.input};
+    if (spares_udp_ports_)
+      tool.environment.emplace_back("SPARE_UDP_PORTS=true");
     tool.arguments.insert(tool.arguments.end(), call.arguments.begin(),
                           call.arguments.end());
     return tools_.Run(tool, [&passed, inputs,
@@ -99,6 +101,7 @@ class LinuxHostNetwork final : public io::HostNetwork {
   const std::string directory_;
   const std::string script_;
   const std::string resolver_;
+  const bool spares_udp_ports_;
   bool installed_ = false;
   NetworkChanges changes_{directory_, nftables_};
   // For each action, its inputs if its last run had nothing to report.
@@ -109,8 +112,15 @@ class LinuxHostNetwork final : public io::HostNetwork {
 
 std::unique_ptr<io::HostNetwork> NewLinuxHostNetwork(
     EventLoop* loop, std::string directory, const std::string& launcher_dir) {
+  return NewLinuxHostNetwork(loop, std::move(directory), launcher_dir,
+                             /*spares_udp_ports=*/false);
+}
+
+std::unique_ptr<io::HostNetwork> NewLinuxHostNetwork(
+    EventLoop* loop, std::string directory, const std::string& launcher_dir,
+    bool spares_udp_ports) {
   return std::make_unique<LinuxHostNetwork>(loop, std::move(directory),
-                                            launcher_dir);
+                                            launcher_dir, spares_udp_ports);
 }
 
 }  // namespace quorate::prod

@@ -14,6 +14,10 @@ namespace quorate::prod {
 // `directory` is created at the first call. Its remove.sh undoes all calls.
 std::unique_ptr<io::HostNetwork> NewLinuxHostNetwork(
     EventLoop* loop, std::string directory, const std::string& launcher_dir);
+// With `spares_udp_ports`, a published UDP port hides no program of the host.
+std::unique_ptr<io::HostNetwork> NewLinuxHostNetwork(
+    EventLoop* loop, std::string directory, const std::string& launcher_dir,
+    bool spares_udp_ports);
 
 }  // namespace quorate::prod
 

@@ -379,7 +379,10 @@ void InitCluster(Session& session) {
   if (encrypt && network == "none")
     session.FailUsage("--encrypt needs a --cluster_network");
   if (encrypt) flags.settings[settings::kEncryptionName] = "true";
-  if (network != "none") flags.settings["master.block_cloud_metadata"] = "true";
+  if (network != "none") {
+    flags.settings["agent.spare_host_udp_ports"] = "true";
+    flags.settings["master.block_cloud_metadata"] = "true";
+  }
   flags.settings["marathon.yield_http_port"] = "true";
   const UniqueFd lock = session.Check(LockHost());
   const LocalMember member = PrepareFounder(
