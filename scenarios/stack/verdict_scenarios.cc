@@ -1,11 +1,14 @@
 // Whether a Compose service works: its ports, routes and load balancers.
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/marathon/engine/engine.h"
+#include "core/marathon/marathon.h"
 #include "scenarios/scenario.h"
 #include "scenarios/stack/stall.h"
 #include "sim/stack/kiosk.h"
@@ -48,6 +51,53 @@ SCENARIO(Readiness, ClosedPortFailsTheUpgrade) {
   Stall::Sockets(next).listening = {80};
   s.Require(s.Ends(next, 6min) && !s.Ends(old, 20s),
             "one closed port of two is enough");
+}
+
+// Leaves the record of `web` as that of a service which 3.3 has created.
+void PretendWebIsFrom33(Stall& s) {
+  marathon::Engine& engine =
+      marathon::EngineOf(*s.stack.product.marathon.AwaitLeader().leader());
+  marathon::Workload* web =
+      const_cast<marathon::State&>(engine.state()).FindWorkload("/stall/web");
+  CHECK(web != nullptr && !web->queue);
+  web->service_record.listens_beside_predecessor = false;
+  // ResetDelay stores the workload, but only a queued one.
+  web->queue = std::make_unique<marathon::QueueEntry>();
+  s.Require(engine.ResetDelay(web->id).ok(), "the record is stored");
+  web->queue.reset();
+}
+
+SCENARIO(Readiness, AServiceFrom33MayListenAfterItsPredecessor) {
+  Stall s(world);
+  const auto keys = [](int release) {
+    return absl::StrCat(
+        "healthcheck: {test: 'true', interval: 1s}, ports: ['8094:80'], "
+        "labels: [QUORATE_DEPLOY_DEADLINE_SECONDS=40], environment: [A=",
+        release, "]");
+  };
+  const auto& history = s.stack.instances.history();
+  const auto expect_protection = [&](const StallInstance& old, int release) {
+    s.Expect(s.Run(keys(release), {}), false, "the rollback succeeded");
+    s.Require(!old.ended, "a dead port stops no old instance");
+  };
+  s.Expect(s.Run(keys(1), {80}), true, "succeeded");
+  expect_protection(history.back(), 2);
+  world.RunFor(30s);
+
+  PretendWebIsFrom33(s);
+  // The successor gets the lock, but release 5 never listens.
+  s.stack.instances.on_ended = [&](const auto&) {
+    if (!history.back().ended && history.back().Variable("A") != "5")
+      Stall::Sockets(history.back()).listening = {80};
+  };
+  s.Expect(s.Run(keys(3), {}), true, "succeeded");
+  s.Expect(s.Run(keys(4), {}), true, "succeeded");
+  s.Expect(s.Run(keys(5), {}), false, "the rollback succeeded");
+  s.stack.instances.on_ended = [](const auto&) {};
+  world.RunFor(2min);
+
+  s.Expect(s.Run(keys(6), {80}), true, "succeeded");
+  expect_protection(history.back(), 7);
 }
 
 SCENARIO(Readiness, ConversionOfDataIsNotInterrupted) {

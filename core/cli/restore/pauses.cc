@@ -97,12 +97,13 @@ void SettleWorkloads(io::WallTime now, marathon::State& state,
   }
   for (auto& [id, workload] : state.workloads) {
     const marathon::RunSpecPtr spec = state.catalog.FindSpec(id);
-    const marathon::Workload settled{
-        .active = spec,
-        .pinned_images = workload.pinned_images,
-        .time_to_readiness = workload.time_to_readiness,
-        .completed_config = workload.completed_config,
-        .created_at = workload.created_at};
+    marathon::Workload settled{.active = spec,
+                               .pinned_images = workload.pinned_images,
+                               .time_to_readiness = workload.time_to_readiness,
+                               .completed_config = workload.completed_config,
+                               .created_at = workload.created_at};
+    settled.service_record.listens_beside_predecessor =
+        workload.service_record.listens_beside_predecessor;
     stored[StrCat(keys::kWorkload, id)] = EncodeWorkload(settled, spec.get());
   }
 }

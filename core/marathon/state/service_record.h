@@ -61,6 +61,9 @@ struct ServiceRecord {
   std::string failure_text;
   // The configuration that has served most recently comes last.
   std::vector<PortRecord> ports;
+  // A new instance must listen while its predecessor runs. False for a service
+  // from 3.3 or earlier, until two of its instances have listened at once.
+  bool listens_beside_predecessor = false;
 };
 
 }  // namespace quorate::marathon

@@ -178,6 +178,8 @@ bool FitsDefinition(const records::Instance& record, const RunSpec& spec) {
 void WriteServiceRecord(const ServiceRecord& service,
                         records::Workload& record) {
   if (service.unproven) record.set_unproven(true);
+  if (service.listens_beside_predecessor)
+    record.set_listens_beside_predecessor(true);
   if (service.failure != ServiceCause::kNone) {
     record.set_failure_cause(static_cast<uint32_t>(service.failure));
     record.set_failure_text(service.failure_text);
@@ -198,6 +200,7 @@ void WriteServiceRecord(const ServiceRecord& service,
 
 ServiceRecord ReadServiceRecord(const records::Workload& record) {
   ServiceRecord service{.unproven = record.unproven()};
+  service.listens_beside_predecessor = record.listens_beside_predecessor();
   // This release cannot tell when a cause of a later one ends.
   if (record.failure_cause() <= static_cast<uint32_t>(ServiceCause::kLast)) {
     service.failure = static_cast<ServiceCause>(record.failure_cause());

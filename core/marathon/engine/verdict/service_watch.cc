@@ -110,6 +110,37 @@ InstanceObservation::Health HealthStateOf(const Instance& instance,
                                                            : kUnchecked;
 }
 
+// Up to 3.3, a passed health check was enough to stop the predecessor, so a
+// service of that time may need its lock to listen. Only stopping it tells that
+// from a dead port, which then still fails the unproven definition.
+bool MayListenOnlyAlone(const Workload& workload, const PortDemand& demand,
+                        const InstanceObservation& seen) {
+  return !workload.service_record.listens_beside_predecessor &&
+         workload.Wanted() == 1 &&
+         seen.health == InstanceObservation::kPassed &&
+         seen.sockets == InstanceObservation::kListed &&
+         !std::ranges::includes(seen.open, demand.awaited) &&
+         std::ranges::includes(LatestPortRecord(workload).open,
+                               demand.required);
+}
+
+// Whether two instances each have all declared ports that the service opens.
+bool ListenSideBySide(const Workload& workload, const AskedPorts& asked) {
+  PortSet ports = LatestPortRecord(workload).declared;
+  for (const auto& [id, each] : workload.instances.all()) {
+    if (each.open_ports)
+      ports.merge(PortsAmong(*each.open_ports, asked.declared));
+  }
+  const auto listens = [&](const auto& each) {
+    const Instance& instance = each.second;
+    return !instance.decommissioned && instance.open_ports &&
+           ProcessStateOf(instance) != InstanceObservation::kSilent &&
+           std::ranges::includes(*instance.open_ports, ports);
+  };
+  return !ports.empty() &&
+         std::ranges::count_if(workload.instances.all(), listens) > 1;
+}
+
 }  // namespace
 
 ServiceVerdict VerdictOnProcess(const Instance& instance) {
@@ -317,13 +348,19 @@ bool ServiceWatch::KeepsOldRoutes(const Workload& workload) {
 
 bool ServiceWatch::KeepsOldInstances(const Workload& workload) {
   if (!IsWatched(workload.active)) return false;
-  return EntryOf(workload).keeps_old_instances =
+  Watched& entry = EntryOf(workload);
+  const auto is_worth_waiting = [&](const ServiceObservations& service) {
+    return JudgeService(service).state != ServiceVerdict::kServing &&
+           std::ranges::none_of(service.instances, [&](const auto& each) {
+             return MayListenOnlyAlone(workload, service.ports, each);
+           });
+  };
+  return entry.keeps_old_instances =
              workload.replacing && OwesProof(context_.state, workload) &&
              workload.instances.Count(Config::kCurrent,
                                       Availability::kAvailable) > 0 &&
              AwaitsFirstConnection(routes_.Observe(workload)) &&
-             JudgeService(Observe(workload, EntryOf(workload))).state !=
-                 ServiceVerdict::kServing;
+             is_worth_waiting(Observe(workload, entry));
 }
 
 void ServiceWatch::OnActivated(Workload& workload, const RunSpecPtr& old) {
@@ -332,6 +369,7 @@ void ServiceWatch::OnActivated(Workload& workload, const RunSpecPtr& old) {
     record = {};
     return;
   }
+  if (!IsWatched(old)) record.listens_beside_predecessor = true;
   Watched& entry = EntryOf(workload);
   // An upgrade that stops first leaves no later chance to ask.
   for (const auto& [id, each] : workload.instances.all())
@@ -410,6 +448,11 @@ void ServiceWatch::Judge(const std::string& id) {
   entry.wake.Cancel();
   AdvanceClocks(entry);
   entry.survey.Update(*workload);
+  if (!workload->service_record.listens_beside_predecessor &&
+      ListenSideBySide(*workload, entry.asked)) {
+    workload->service_record.listens_beside_predecessor = true;
+    context_.Save(*workload);
+  }
   if (workload->service_record.unproven && !KeepsOldRoutes(*workload))
     ReconfigureInstances(context_, *workload);
   ServiceObservations service = Observe(*workload, entry);
@@ -478,7 +521,9 @@ bool ServiceWatch::JudgeInstance(Workload& workload, Watched& entry,
       ports.HasExpired() && is_current && !DecidesDeployment(state, workload) &&
       (workload.deploying ||
        (!workload.service_record.unproven && !MayHaveServing(workload)));
-  if (seen.health == Seen::kPassed && !ReplacesInstances(state, workload)) {
+  if ((seen.health == Seen::kPassed && !ReplacesInstances(state, workload)) ||
+      (!has_ports && MayHaveServing(workload) &&
+       MayListenOnlyAlone(workload, service.ports, seen))) {
     instance.closed_port = 0;
   } else if (!has_ports && !gives_up) {
     return true;
