@@ -67,7 +67,8 @@ SCENARIO(BuiltImages, EndWithTheVersionsOfTheirProject) {
   BuiltBlog s(world);
   for (int release = 1; release <= 12; ++release) s.Deploy(release);
   world.RunFor(13min);
-  s.Expect(s.Copies(), "000111");  // The sorted digits of three times 10.
+  // The project has 10 versions, but its service can return to all 12.
+  s.Expect(s.Copies(), "111222");  // The sorted digits of three times 12.
   s.Run("down blog");
   world.RunFor(13min);
   EXPECT_NOW(s.Copies() == "000");

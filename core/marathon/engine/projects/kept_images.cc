@@ -20,11 +20,12 @@ void KeptImages::Report() {
     if (const auto image = wire::BuiltImage::FromName(container->image->name))
       is_current[image->Key()] |= catalog.FindSpec(spec->id) == spec;
   };
-  // A service's own history is longer than its project's, and outlasts it, so
-  // only the project's versions keep its older images.
+  // A service can return to any of its own versions, which are more than its
+  // project's. Once it is deleted, only the project's versions keep its images.
   files_.ForEachOtherUser(keep);
   files_.ForEachKeptDefinition([&](const RunSpecPtr& spec, bool in_use) {
-    if (spec && (in_use || ComposeSourceOf(*spec).service.empty()))
+    if (spec && (in_use || catalog.FindSpec(spec->id) ||
+                 ComposeSourceOf(*spec).service.empty()))
       keep(spec, in_use);
   });
   std::string list;
