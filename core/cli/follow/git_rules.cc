@@ -69,6 +69,21 @@ absl::StatusOr<GitRef> ChooseRef(const std::string& branch,
       "; push it, or name another with --branch"));
 }
 
+bool IsCloneRefused(absl::string_view errors) {
+  constexpr const char* kRefusals[] = {
+      // Over HTTP.
+      "Authentication failed", "terminal prompts disabled",
+      "returned error: 401", "returned error: 403", "/' not found",
+      // Over SSH. Servers say of a private repository that it does not exist.
+      "Permission denied (", "Repository not found", "don't have permission",
+      "access denied", "does not appear to be a git repository",
+      // No server was asked.
+      "' not allowed", "' does not exist", "No url found", "ssh: not found"};
+  return std::ranges::any_of(kRefusals, [&](const char* words) {
+    return absl::StrContains(errors, words);
+  });
+}
+
 bool IsSshKey(absl::string_view credentials) {
   return absl::StartsWith(credentials, "-----BEGIN");
 }

@@ -25,6 +25,10 @@ std::vector<std::string> RefPatterns(const std::string& branch);
 absl::StatusOr<GitRef> ChooseRef(const std::string& branch,
                                  absl::string_view listing);
 
+// True if git's `errors` say that this follower may not clone a repository. Any
+// other failure may pass.
+bool IsCloneRefused(absl::string_view errors);
+
 // Other credentials are a token or USER:PASSWORD.
 bool IsSshKey(absl::string_view credentials);
 

@@ -5,6 +5,23 @@
 namespace quorate::cli::follow {
 namespace {
 
+TEST(GitRules, ANetworkFaultIsNoRefusal) {
+  for (const char* errors :
+       {"could not read Username for 'https://a': terminal prompts disabled",
+        "The requested URL returned error: 403",
+        "repository 'https://a/b/' not found",
+        "git@a: Permission denied (publickey).",
+        "transport 'file' not allowed"})
+    EXPECT_TRUE(IsCloneRefused(errors)) << errors;
+  for (const char* errors :
+       {"", "Could not resolve host: a",
+        "The requested URL returned error: 429",
+        "The requested URL returned error: 503", "early EOF",
+        "ssh: connect to host a port 22: Permission denied",
+        "Connection refused\nfatal: Could not read from remote repository."})
+    EXPECT_FALSE(IsCloneRefused(errors)) << errors;
+}
+
 TEST(GitRules, ABranchWinsOverATag) {
   constexpr char kListing[] =
       "a\tHEAD\nb\trefs/heads/main\nc\trefs/tags/main\nd\trefs/tags/v1\n"

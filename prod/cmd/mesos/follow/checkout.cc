@@ -35,6 +35,21 @@ std::string WarningAbout(const char* subject,
 
 }  // namespace
 
+absl::StatusOr<std::vector<std::string>> EmptySubmodules(
+    const std::string& tree) {
+  std::vector<std::string> paths;
+  std::error_code error;
+  for (fs::recursive_directory_iterator each(tree, error), end;
+       !error && each != end; each.increment(error)) {
+    if (fs::is_directory(each->symlink_status(error)) &&
+        fs::is_empty(each->path(), error))
+      paths.push_back(each->path().lexically_relative(tree).string());
+    if (error) break;
+  }
+  if (error) return ErrnoStatus(error.value(), "cannot read the checkout");
+  return paths;
+}
+
 absl::StatusOr<Checkout> FinishCheckout(const std::string& tree,
                                         const std::string& path) {
   std::error_code error;
@@ -74,8 +89,8 @@ absl::StatusOr<Checkout> FinishCheckout(const std::string& tree,
       &checkout.notes,
       WarningAbout("Git LFS is not fetched, so these files are only pointers",
                    pointers),
-      WarningAbout("these submodules are empty, because .gitmodules omits them "
-                   "or says 'update = none'",
+      WarningAbout("these submodules are empty, because access is refused, or "
+                   ".gitmodules omits them or says 'update = none'",
                    submodules));
   return checkout;
 }

@@ -4,6 +4,7 @@
 #define QUORATE_PROD_CMD_MESOS_FOLLOW_CHECKOUT_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 
@@ -14,6 +15,10 @@ struct Checkout {
   std::string env_file;  // The project's .env, which need not exist.
   std::string notes;     // Lines that name what is left out.
 };
+
+// The paths of the submodules below `tree` that are not checked out.
+absl::StatusOr<std::vector<std::string>> EmptySubmodules(
+    const std::string& tree);
 
 // `path` is relative to `tree`. Also removes the submodules' .git files, which
 // would point out of a build's context.

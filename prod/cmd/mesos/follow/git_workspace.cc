@@ -6,6 +6,7 @@
 
 #include <filesystem>
 #include <functional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -100,6 +101,11 @@ class GitWorkspace final : public follow::Workspace {
   struct SshFiles {
     std::string settings;
     std::string known_hosts;
+  };
+
+  struct Submodule {
+    std::string parent;  // The tree of the repository that names it.
+    std::string path;    // Within that tree.
   };
 
   struct DeployJob final : io::Job {
@@ -203,30 +209,67 @@ class GitWorkspace final : public follow::Workspace {
          {"config", "--", "remote.origin.url", wanted_.remote.url},
          fetch,
          {"switch", "--quiet", "--force", "--detach", "--", wanted_.commit}},
-        "cannot fetch", [this](const auto&) { FetchSubmodules(); });
-  }
-
-  void FetchSubmodules() {
-    Words update = {
-        "submodule",   "--quiet",
-        "update",      "--init",
-        "--recursive", is_shallow_ ? "--depth=1" : "--no-recommend-shallow"};
-    Git({update},
-        "cannot fetch a submodule; let the credentials read it, or leave it "
-        "out with 'update = none' in .gitmodules",
-        [this](const auto&) {
-          is_intact_ = true;
-          const auto keys = ReadSmallFile(fetch_.known_hosts);
-          if (!keys.ok()) return Fail(InOneLine(keys.status()));
-          new_host_keys_ =
-              std::string(absl::StripPrefix(*keys, wanted_.remote.known_hosts));
-          RunDeploy();
+        "cannot fetch", [this](const auto&) {
+          pending_submodules_.clear();
+          FetchSubmodulesOf(tree_);
         });
   }
 
-  // Runs the commands in turn, and passes the last one's output on. Some
-  // servers refuse to send a single commit, so a second attempt fetches the
-  // history.
+  void FetchSubmodulesOf(const std::string& parent) {
+    const auto paths = EmptySubmodules(parent);
+    if (!paths.ok()) return Fail(InOneLine(paths.status()));
+    for (const std::string& path : *paths)
+      pending_submodules_.push_back({parent, path});
+    FetchNextSubmodule();
+  }
+
+  // Each is fetched alone, because git gives up at the first that fails.
+  void FetchNextSubmodule() {
+    if (pending_submodules_.empty()) return OnFetched();
+    const Submodule next = pending_submodules_.back();
+    pending_submodules_.pop_back();
+    ToolCall git = git_;
+    if (next.parent != tree_) {
+      git.arguments.resize(1);  // The parent's .git file names its directory.
+      git.directory = next.parent;
+    }
+    processes_.Run(
+        With(git, {"submodule", "--quiet", "update", "--init",
+                   is_shallow_ ? "--depth=1" : "--no-recommend-shallow", "--",
+                   ":(literal)" + next.path}),
+        [this, next](const ToolResult& result) {
+          OnSubmodule(next.parent + "/" + next.path, result);
+        });
+  }
+
+  // A refused submodule stays empty, because the project may not use it. It may
+  // well use one that it has had, or that a passing fault withholds.
+  void OnSubmodule(const std::string& directory, const ToolResult& result) {
+    std::error_code error;
+    const bool is_empty = std::filesystem::is_empty(directory, error);
+    if (result.status.ok()) {
+      if (!is_empty) fetched_submodules_.insert(directory);
+      return FetchSubmodulesOf(directory);
+    }
+    if (is_empty && follow::IsCloneRefused(result.errors) &&
+        !fetched_submodules_.contains(directory))
+      return FetchNextSubmodule();
+    RetryOrFail(
+        "cannot fetch a submodule; let the credentials read it, or leave it "
+        "out with 'update = none' in .gitmodules",
+        result.status);
+  }
+
+  void OnFetched() {
+    is_intact_ = true;
+    const auto keys = ReadSmallFile(fetch_.known_hosts);
+    if (!keys.ok()) return Fail(InOneLine(keys.status()));
+    new_host_keys_ =
+        std::string(absl::StripPrefix(*keys, wanted_.remote.known_hosts));
+    RunDeploy();
+  }
+
+  // Runs the commands in turn, and passes the last one's output on.
   void Git(std::vector<Words> commands, const char* failure,
            const std::function<void(const std::string&)>& next) {
     const ToolCall call = With(git_, commands.front());
@@ -235,10 +278,16 @@ class GitWorkspace final : public follow::Workspace {
       if (result.status.ok())
         return commands.empty() ? next(result.output)
                                 : Git(commands, failure, next);
-      if (!is_shallow_)
-        return Fail(absl::StrCat(failure, ": ", InOneLine(result.status)));
-      processes_.EndAll([this] { Start(/*is_shallow=*/false); });
+      RetryOrFail(failure, result.status);
     });
+  }
+
+  // Some servers refuse to send a single commit, so a second attempt fetches
+  // the history.
+  void RetryOrFail(const char* failure, const absl::Status& status) {
+    if (!is_shallow_)
+      return Fail(absl::StrCat(failure, ": ", InOneLine(status)));
+    processes_.EndAll([this] { Start(/*is_shallow=*/false); });
   }
 
   // runc gives a build's steps cgroups of their own. Confined steps stay in the
@@ -308,6 +357,7 @@ class GitWorkspace final : public follow::Workspace {
   SshFiles look_;
   SshFiles fetch_;
   std::string new_host_keys_;  // Of submodules, until FindHead reports them.
+  std::set<std::string> fetched_submodules_;  // For any commit so far.
   int checkouts_ = 0;
   bool is_intact_ = false;  // Whether git has completed the last checkout.
 
@@ -317,6 +367,7 @@ class GitWorkspace final : public follow::Workspace {
   Output output_;
   std::function<void(bool)> done_;
   ToolCall git_;
+  std::vector<Submodule> pending_submodules_;
   bool is_shallow_ = true;
 };
 

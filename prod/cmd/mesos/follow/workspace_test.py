@@ -102,6 +102,21 @@ class WorkspaceTest(unittest.TestCase):
                 ".gitmodules": f'[submodule "lib"]\npath=lib\nurl={url}\n'}),
                 expected)
 
+    def test_only_a_refused_submodule_is_left_out(self):
+        other = self.serve("lib")
+        commit = other.commit({"word": "pinned\n"})
+        for path in "lib", "private":
+            self.link(path, commit)
+        self.start()
+        with socket.socket() as closed:
+            closed.bind(("127.0.0.1", 0))
+            down = f"http://127.0.0.1:{closed.getsockname()[1]}/lib"
+            for url, expected in ((down, "cannot fetch a sub.*\nfailed"),
+                                  (other.url, "empty.*: private\npinned\nok")):
+                self.assertRegex(self.deploy("cat lib/word", {
+                    ".gitmodules": '[submodule "a"]\npath=lib\nurl=../lib\n'
+                    f'[submodule "b"]\npath=private\nurl={url}\n'}), expected)
+
     def test_what_is_left_out_is_named(self):
         self.link("stray", "1" * 40)
         self.start()
