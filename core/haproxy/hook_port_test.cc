@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/haproxy/config.h"
 #include "core/http/testing/fakes.h"
 
 namespace quorate::haproxy {
@@ -50,6 +51,19 @@ TEST_F(HookPortTest, AnswersAtTheEndOfALargeAndSlowBody) {
     EXPECT_EQ(Send(std::string(1 << 20, 'x'), 20), i == 25 ? "202" : "");
   EXPECT_EQ(calls_, std::vector<std::string>{"shop/secret"});
   EXPECT_EQ(Begin(post_, "Content-Length: 0"), "429");
+}
+
+TEST(HookRules, LeaveOtherMethodsAndPathsToTheServices) {
+  Settings settings;
+  settings.http_port = 80;
+  ClientSettings clients;
+  clients.hook_port = 9000;
+  const std::string text = Render(Config(), settings, clients);
+  for (const char* line :
+       {"acl hook path_reg '^/_quorate/hooks/[^/]+/[^/]+$'\n",
+        "del-header Content-Encoding if METH_POST hook\n",
+        "use_backend hooks if METH_POST hook\n"})
+    EXPECT_NE(text.find(line), std::string::npos) << line;
 }
 
 TEST_F(HookPortTest, PassesNothingElseOn) {

@@ -221,9 +221,9 @@ void RenderHealth(std::string& text) {
 
 // The path holds a secret, so it is not logged. The body is never unpacked.
 void RenderHookRules(std::string& text) {
-  Line(text, "acl hook path_beg ", kPublicHooksPath);
+  Line(text, "acl hook path_reg '^", kPublicHooksPath, "[^/]+/[^/]+$'");
   Line(text, "http-request set-log-level silent if hook");
-  Line(text, "http-request del-header Content-Encoding if hook");
+  Line(text, "http-request del-header Content-Encoding if METH_POST hook");
 }
 
 void RenderHooksBackend(uint16_t port, std::string& text) {
@@ -265,7 +265,7 @@ void RenderVirtualHosts(const Config& config, const Settings& settings,
     RenderHandOver(" if { stopping }", text);
   }
   if (clients.hook_port != 0)
-    Line(text, "use_backend ", kHooksBackend, " if hook");
+    Line(text, "use_backend ", kHooksBackend, " if METH_POST hook");
   RenderRoutes(config, text);
   // An app with one of these ports and no host name gets all other requests.
   for (const auto& [name, proxy] : config) {
