@@ -179,7 +179,7 @@ Health ShowWithProblems(Session& session, std::vector<Part> parts,
   absl::StatusOr<client::Answer<client::ProblemList>> list;
   if (has_leader) {
     list = session.AskMaster<client::ProblemList>(
-        {.target = "/ui/problems?fresh=true"});
+        {.target = "/ui/problems?fresh=true&notices=true"});
   }
   if (list.ok()) AddTrial(list->source["trial"], parts);
   json::Value::Object answer =

@@ -62,6 +62,15 @@ void WriteTrial(const Context& context, const http::Request& request,
   out.EndArray().EndObject();
 }
 
+// The `mesos status` of 3.3 sends only `fresh`. It gets no notices, because it
+// would take them for faults of the cluster.
+bool OmitsNotice(const http::Request& request, const problems::Entry& entry) {
+  return request.query.contains("fresh") &&
+         !request.query.contains("notices") &&
+         (entry.kind() == "certificate_expiring" ||
+          entry.kind() == "token_expiring");
+}
+
 void ListProblems(Context& context, ProblemWatch& watch,
                   const http::Request& request, http::Responder responder) {
   const auto answer =
@@ -71,8 +80,9 @@ void ListProblems(Context& context, ProblemWatch& watch,
         json::JsonWriter out(&body);
         out.StartObject().Key("problems").StartArray();
         for (const problems::Entry& each :
-             VisibleTo(context, request, watch.Listed()))
-          problems::WriteEntry(each, out);
+             VisibleTo(context, request, watch.Listed())) {
+          if (!OmitsNotice(request, each)) problems::WriteEntry(each, out);
+        }
         out.EndArray().Key("unknown").StartArray();
         for (const std::string& each : watch.unknown()) out.String(each);
         out.EndArray().Key("older").Int(watch.older());
@@ -127,7 +137,8 @@ void AddProblemRoutes(Dispatch& dispatch, Context& context,
   dispatch.AddRoute(
       {"GET", "/ui/problems", Scope::kLeader,
        "Lists the problems that the caller may see, and what is unknown. With "
-       "`fresh`, checks again first."},
+       "`fresh`, checks again first, and lists early notices of expiry only "
+       "with `notices`."},
       std::bind_front(ListProblems, std::ref(context), std::ref(watch)));
   dispatch.AddRoute(
       {"GET", "/ui/alerts", Scope::kLeader,

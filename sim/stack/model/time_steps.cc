@@ -123,7 +123,7 @@ void SkipDays(Model& m) {
   CheckNoticeOfToken(m, lasting, false);
   m.checks.Await("only a long token that ends is a problem", kPeriod, [&] {
     const std::string list =
-        json::ToText(m.AskMaster("/ui/problems?fresh=true"));
+        json::ToText(m.AskMaster("/ui/problems?fresh=true&notices=true"));
     const auto has = [&](const std::string& token) {
       return absl::StrContains(list, auth::TokenIdOf(auth::Sha256(token)));
     };
