@@ -663,6 +663,16 @@ TEST_F(SchedulerTest, WithoutDemandOnlyTheEndOfAFilterCausesAnAllocation) {
   EXPECT_EQ(framework.TakeOffers().size(), 1);
 }
 
+TEST_F(SchedulerTest, AnIdleAllocatorRunsOnceAfterItsMetricsAreRead) {
+  const auto read_later = [&] {
+    master_.Run(seconds(10));
+    return master_.context().metrics.Snapshot().at(
+        "allocator/mesos/allocation_runs");
+  };
+  const double before = read_later();
+  EXPECT_EQ(read_later(), before + 1);
+}
+
 TEST_F(SchedulerTest, OffersTimeOutWhenAskedTo) {
   Harness master({.offer_timeout = seconds(30)});
   TestFramework framework(master);

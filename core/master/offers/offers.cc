@@ -110,6 +110,11 @@ Offers::~Offers() = default;
 void Offers::AddMetrics() {
   metrics::Metrics& metrics = context_.metrics;
   metrics.AddCounter(kRuns, "Allocation cycles.");
+  // Monitors take a constant count for a stalled allocator, so each reading
+  // makes an idle one run.
+  metrics.BeforeSnapshot([this] {
+    if (started_) RunWithin(context_.options.allocation_interval);
+  });
   metrics.AddTimer(kRunTime, "The duration of an allocation cycle.");
   metrics.AddTimer(kRunLatency,
                    "The time from a change to the allocation that it causes.");
