@@ -61,9 +61,14 @@ bool CopyTable::Load() {
   return false;
 }
 
+bool CopyTable::IsUnread(const std::string& id) const {
+  return std::ranges::count(unread_, id) > 0;
+}
+
 // A read error may pass. A missing or damaged copy is not looked for again,
 // because an operator may be halfway through putting it back.
 void CopyTable::ReadAgainLater(const std::vector<std::string>& ids) {
+  unread_ = ids;
   if (ids.empty()) return;
   const auto unread = std::make_shared<std::vector<std::string>>();
   const auto on_read = [this, ids, unread](

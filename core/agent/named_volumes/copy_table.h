@@ -42,6 +42,8 @@ class CopyTable {
   // copies and users are known.
   bool Load();
   const std::map<std::string, Entry>& entries() const { return entries_; }
+  // True if the disk has failed to read that copy, which may appear later.
+  bool IsUnread(const std::string& id) const;
 
   // Requires Load. Ignores an order that is outdated or not from the owner.
   void Apply(const volumes::Copy& order);
@@ -76,6 +78,7 @@ class CopyTable {
   bool loading_ = false;
   bool loaded_ = false;
   bool users_recovered_ = false;
+  std::vector<std::string> unread_;
   io::Timer next_read_;
   DiskQueue queue_;
   DiskQueue removal_queue_;  // A large volume takes long.

@@ -123,10 +123,19 @@ volumes::Report VolumeService::ReportFor(const Asker& asker) const {
     Copy& absent = *report.add_copies();
     absent.set_id(id);
     absent.set_owned(true);
+    const std::string path =
+        absl::StrCat(volumes::CopiesDirectory(context_.work_dir), "/", id);
+    // An unread copy gets no state. After DESTROYED its owner would forget it,
+    // and adopt it again once it is read.
+    if (table_.IsUnread(id)) {
+      absent.set_error(
+          path +
+          " cannot be read; check the disk, while the agent keeps trying");
+      continue;
+    }
     absent.set_state(order.state());
-    absent.set_error(absl::StrCat(
-        volumes::CopiesDirectory(context_.work_dir), "/", id,
-        " is missing or damaged; put it back, and restart the agent"));
+    absent.set_error(
+        path + " is missing or damaged; put it back, and restart the agent");
   }
   for (const Resource& volume : PersistentVolumesIn(context_.total())) {
     // Adopted volumes have the label of another framework.

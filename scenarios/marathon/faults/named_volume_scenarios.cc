@@ -308,6 +308,29 @@ SCENARIO(NamedVolumes, AMissingDirectoryIsNotCreatedAgain) {
   EXPECT_SOON(s.Running("/shop/db") && s.directories.size() == 2, 1min);
 }
 
+SCENARIO(NamedVolumes, OneThatIsPurgedWhileUnreadableDoesNotReturn) {
+  NamedSetup s(world);
+  s.Deploy(VolumeUser("db"));
+  REQUIRE_NOW(s.Running("/shop/db"));
+  sim::AgentNode& home = *s.Running("/shop/db")->agent;
+  const std::string id = s.engine().state().FindVolume(kRows)->id;
+  const std::string path = "/var/lib/mesos/volumes/named/" + id;
+  home.LosePower();
+  const auto files = home.files().Find(path, true).value()->children;
+  for (const auto& [name, file] : files) file->unreadable.insert(0);
+  home.Restart();
+  world.RunFor(1min);
+  EXPECT_NOW(s.DbSays("cannot be read"));
+  EXPECT_NOW(s.Ask("DELETE", std::string(kRowsPath) + "?force=true").status ==
+             200);
+  world.RunFor(1min);
+  EXPECT_NOW(s.engine().state().volume_copies.contains(id));
+  for (const auto& [name, file] : files) file->unreadable.clear();
+  world.RunFor(1min);
+  EXPECT_NOW(!s.engine().state().volume_copies.contains(id));
+  EXPECT_NOW(!home.files().Find(path, true).ok());
+}
+
 SCENARIO(NamedVolumes, AnInstanceThatWasCutOffEndsBeforeItsSuccessorStarts) {
   NamedSetup s(world);
   const auto slow = [](std::string app) {
