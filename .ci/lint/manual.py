@@ -1,6 +1,9 @@
-"""Keeps Mesos' terms and Marathon's syntax out of the pages for Docker's users.
+"""Keeps the manual short, and Mesos' terms out of the pages for Docker's users.
 
 usage: manual.py FILE...
+
+Each FILE is such a page. The length is that of the whole manual below the
+current directory.
 """
 
 import pathlib
@@ -8,6 +11,9 @@ import re
 import sys
 from collections.abc import Iterator
 
+_MAX_WORDS = 56_000
+_GENERATED = ("docs/reference/flags.md", "docs/reference/metrics.md",
+              "docs/reference/routes.md")
 _LINK_TARGET = re.compile(r"\]\([^)\s]+\)")
 # Whole words only: the names of alerts and metrics are released.
 _TERM = re.compile(
@@ -23,6 +29,17 @@ def foreign_terms(text: str) -> Iterator[tuple[int, str]]:
             yield number, match[0]
 
 
+def length_errors(root: pathlib.Path) -> Iterator[str]:
+    """Yields a message if the manual has too many words, as `wc -w` counts."""
+    pages = {root / "README.md", *root.glob("docs/**/*.md")}
+    pages -= {root / name for name in _GENERATED}
+    words = sum(len(page.read_text("utf-8").split()) for page in pages)
+    if words > _MAX_WORDS:
+        yield (f"README.md and docs have {words:,} words, and the limit is "
+               f"{_MAX_WORDS:,}; remove what another page, a command's help "
+               "or a header already says")
+
+
 def main(names: list[str]) -> int:
     messages = [
         f"{name}:{number}: a user of Compose does not know '{term}'; "
@@ -30,6 +47,7 @@ def main(names: list[str]) -> int:
         for name in names
         for number, term in foreign_terms(pathlib.Path(name).read_text("utf-8"))
     ]
+    messages.extend(length_errors(pathlib.Path.cwd()))
     for message in messages:
         print(message)
     return 1 if messages else 0
