@@ -34,6 +34,15 @@ std::string LabelOf(const Resource& volume, const std::string& key) {
   return "";
 }
 
+// A copy that is read late must follow its order at once, or a task could get
+// it in place of its successor. A failed write waits for the next request.
+bool HasMissed(const CopyTable& table, const Copy& order) {
+  if (!table.entries().contains(order.id())) return false;
+  const CopyTable::Entry& entry = table.entries().at(order.id());
+  return !entry.writing && entry.copy.error().empty() &&
+         entry.copy.revision() < order.revision();
+}
+
 }  // namespace
 
 VolumeService::VolumeService(Context context)
@@ -72,8 +81,9 @@ void VolumeService::Serve() {
     return now - each.second.asked_at > kInterest;
   });
   for (auto& [framework_id, asker] : askers_) {
-    if (!std::exchange(asker.applied, true)) {
-      for (const auto& [id, order] : asker.orders) table_.Apply(order);
+    const bool is_new = !std::exchange(asker.applied, true);
+    for (const auto& [id, order] : asker.orders) {
+      if (is_new || HasMissed(table_, order)) table_.Apply(order);
     }
     if (std::exchange(asker.measure, false)) Measure();
   }
