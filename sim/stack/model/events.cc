@@ -174,7 +174,8 @@ void OnEnded(Model& m, const Instance& instance) {
   Project& project = m.ProjectOf(instance.app);
   m.traffic.OnEnded(project, instance);
   // A replacement may be unable to start.
-  if ((m.Obstructions() & ~kNoRepository) != 0) m.traffic.ForgetLosses();
+  if ((m.Obstructions() & (kNoRegistry | kNoSecret)) != 0)
+    m.traffic.ForgetLosses();
   m.programs.OnEnded(instance);
   if (!instance.wait_status) {
     project.steady.erase(NameOf(instance.app));

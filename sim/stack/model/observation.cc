@@ -205,7 +205,12 @@ bool NeedsLost(Model& m, const Project& project, const std::string& service) {
                 project.ReleaseOf(each).host_port != 0);
       }))
     return false;
-  if (m.awaits_volume_lists) return true;
+  if (m.awaits_volume_lists &&
+      project.MayHave([&](const std::string& name, const Service& each) {
+        return name == service &&
+               project.ReleaseOf(each).storage != Storage::kNone;
+      }))
+    return true;
   // A rollback joins an earlier release with the present count.
   if (project.MayHave([&](const std::string& name, const Service& each) {
         return name == service && project.ReleaseOf(each).needs_own_host();
