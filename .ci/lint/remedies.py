@@ -1,6 +1,7 @@
 """Checks the `mesos` commands that messages name, with their verbs and flags.
 
-A command that the program completes must come from core/problems/remedies.h.
+A command that the program completes must come from core/problems/remedies.h,
+and through AdviceUnless if its precondition may fail.
 
 usage: remedies.py FLAGS_PAGE SOURCE...
 
@@ -20,6 +21,9 @@ _MENTION = re.compile(r"(?:['`]|<code>)mesos ([^'`\"<]+)")
 _UNFINISHED = re.compile(r"['`]mesos ([a-z][^'`\"\n]*)\"")
 _WORD = re.compile(r"[a-z][a-z-]*")
 _FLAG = re.compile(r"--(?:no-)?([a-z][a-z_-]*)")
+_TABLE = pathlib.Path("core/problems/remedies.h")
+_CONDITIONAL = re.compile(r"case (\w+):(?=(?:\s+case \w+:)*\s+return !)")
+_UNCHECKED = re.compile(r"\bAdvice\(\s*(?:problems::)?Remedy::(\w+)")
 _COMMON_FLAGS = ("help", "json", "master", "profile")
 _ARGUMENTS = ("chronos", "marathon")
 
@@ -65,8 +69,15 @@ def built_commands(source: str) -> list[str]:
     return _UNFINISHED.findall(_text_of(source))
 
 
+def unchecked_remedies(source: str, table: str) -> list[str]:
+    """The remedies that the source advises without their preconditions."""
+    return [name for name in _UNCHECKED.findall(_text_of(source))
+            if name in _CONDITIONAL.findall(table)]
+
+
 def main(page: str, *names: str) -> int:
     helps = help_by_command(pathlib.Path(page).read_text("utf-8"))
+    table = _TABLE.read_text("utf-8")
     messages = [
         f"{name}: a message names 'mesos {mention.strip()}', but the help has "
         f"no '{word}'; correct the message, or run ./dev docs"
@@ -78,6 +89,11 @@ def main(page: str, *names: str) -> int:
         "core/problems/remedies.h, whose commands are tested"
         for name in names if not name.endswith(".tsx")
         for start in built_commands(pathlib.Path(name).read_text("utf-8"))
+    ] + [
+        f"{name}: {remedy} does not always work; use AdviceUnless()"
+        for name in names
+        for remedy in unchecked_remedies(
+            pathlib.Path(name).read_text("utf-8"), table)
     ]
     for message in messages:
         print(message)

@@ -28,3 +28,9 @@ class RemediesTest(unittest.TestCase):
             "`mesos leave " + name + "`", "Try 'mesos ", command, " --help'" """
         self.assertEqual(remedies.built_commands(source),
                          ["volume show ", "leave "])
+
+    def test_it_finds_advice_that_skips_a_precondition(self):
+        table = "case kA: case kB: return !found.x; case kC: break;"
+        source = """Advice(Remedy::kA, id), Advice(Remedy::kC, id),
+            AdviceUnless(found, "$", Remedy::kB, id)"""
+        self.assertEqual(remedies.unchecked_remedies(source, table), ["kA"])

@@ -23,6 +23,7 @@ void Transfer::Read(const Field& in) {
   in.Optional("pausedSeconds", paused_seconds);
   in.Optional("service", service);
   in.Optional("keptForGood", kept_for_good);
+  in.Optional("sourceAgentId", source_agent);
 }
 
 void VolumeBackups::Read(const Field& in) {

@@ -32,6 +32,7 @@ struct Transfer {
   double paused_seconds = 0;
   std::string service;  // Set if the volume stands for all of its replicas.
   bool kept_for_good = false;  // The source never expires.
+  std::string source_agent;    // Set once it has switched.
 
   bool ended() const { return state == "succeeded" || state == "failed"; }
   void Read(const Field& in);

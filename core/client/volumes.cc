@@ -6,6 +6,11 @@ void VolumeRecord::Read(const Field& in) {
   in.Optional("replica", replica);
   in.Optional("allReplicasLost", all_replicas_lost);
   in.Optional("lastBackup", last_backup);
+  in.Optional("backupOf", backup_of);
+  in.Optional("noBackup", no_backup);
+  in.Optional("neededReplica", needed_replica);
+  in.Optional("runningTransferOf", running_transfer_of);
+  in.Optional("failedRestoreOf", failed_restore_of);
   in.Optional("hostSilent", host_silent);
   in.Optional("hostRemoved", host_removed);
   in.Optional("laterWrites", later_writes);

@@ -3,11 +3,14 @@
 //   StrCat(id, " has failed; run ", Advice(Remedy::kRerunOneShot, id))
 //   // "/shop/migrate has failed; run 'mesos restart /shop/migrate'"
 //
+// CanWork has the precondition of each. Where that may fail, a message passes
+// what it knows to AdviceUnless.
+//
 // Each table has a test that brings about the states, runs the commands as the
 // messages have them, and fails for a row that it lacks: the scenario
 // Remedies.EachEndsTheStateThatAdvisesIt, and
 // //prod/e2e/packages:remedies_test. The lint refuses a message that builds a
-// command itself.
+// command itself, or that skips a precondition.
 
 #ifndef QUORATE_CORE_PROBLEMS_REMEDIES_H_
 #define QUORATE_CORE_PROBLEMS_REMEDIES_H_
@@ -75,6 +78,8 @@ enum class Remedy {
   kRevokeToken,
   kRemoveHost,
   kRemoveDeadHost,
+  kGiveUpVolume,
+  kListTransfers,
   kCount,
 };
 
@@ -127,6 +132,8 @@ inline constexpr RemedyCommand kSimulatedRemedies[] = {
     {Remedy::kShowBuildLog, "follow $0"},
     {Remedy::kSetMember, "user set USER --team=$0:$1"},
     {Remedy::kGrantToTeam, "team set $0 KEY+=ENTRY"},
+    {Remedy::kGiveUpVolume, "volume delete $0 --force"},
+    {Remedy::kListTransfers, "volume transfers $0"},
 };
 
 // The simulator lacks these commands.
@@ -165,6 +172,99 @@ inline std::string Advice(Remedy remedy, absl::string_view first,
       "'mesos ",
       absl::StrReplaceAll(CommandOf(remedy), {{"$0", first}, {"$1", second}}),
       "'");
+}
+
+// What a message has found out about the object of its advice.
+struct Obstacles {
+  bool silent_host = false;  // It does not answer, or has left the cluster.
+  bool active_host = false;  // It is known not to be drained.
+  bool no_backup = false;
+  bool needed_replica = false;  // The others could not fill its replacement.
+  bool transfer_runs = false;
+  bool just_failed = false;  // This remedy has.
+  bool too_late = false;     // The operation can no longer be cancelled.
+};
+
+// The precondition of each remedy.
+constexpr bool CanWork(Remedy remedy, const Obstacles& found) {
+  using enum Remedy;
+  switch (remedy) {
+    case kCreateOtherVolume:
+    case kGatherVolumes:
+    case kPurgeDeletedVolume:
+    case kReturnToCopy:
+    case kSalvageCopy:
+    case kSaveFiles:
+    case kSaveWrittenFile:
+    case kShowOutput:
+      return !found.silent_host;
+    case kReactivateHost:
+      return !found.silent_host && !found.active_host;
+    case kRestoreLostVolume:
+      return !found.no_backup && !found.transfer_runs && !found.just_failed;
+    case kReplaceReplica:
+      return !found.needed_replica && !found.transfer_runs;
+    case kReplaceLastReplica:
+    case kGiveUpVolume:
+      return !found.transfer_runs;
+    case kCancelOperation:
+      return !found.too_late;
+
+    // These only read from the server that has advised them.
+    case kExplainApp:
+    case kFollowOperation:
+    case kListEndedTasks:
+    case kListVersions:
+    case kShowBuildLog:
+    case kShowReplicas:
+    case kShowVolume:
+    case kUseProfile:
+    case kListTransfers:
+    // These need only the state that they end, and only that advises them.
+    case kCancelTransfer:
+    case kChangeSetting:
+    case kCreateExternalVolume:
+    case kDeleteGroup:
+    case kDestroyCopy:
+    case kDestroyInstanceData:
+    case kDestroyKeptData:
+    case kEndSchedule:
+    case kFinishRollback:
+    case kForgetBalancer:
+    case kGiveUpAgent:
+    case kGrantToTeam:
+    case kImportFirst:
+    case kPromoteCanaries:
+    case kRebalance:
+    case kRemoveDeadHost:
+    case kRemoveHost:
+    case kRerunOneShot:
+    case kReturnToEarlierSecret:
+    case kRevokeToken:
+    case kRollBack:
+    case kRunService:
+    case kScaleStoppedService:
+    case kSetMember:
+    case kSetMissingSecret:
+    case kStartProject:
+    case kStopOtherWriter:
+    case kUndeleteApp:
+    case kUndeleteInstance:
+    case kUndeleteSecret:
+    case kUndeleteVolume:
+    case kCount:
+      break;
+  }
+  return true;
+}
+
+// `clause` with the command in the place of "$", or "" if that cannot work.
+inline std::string AdviceUnless(const Obstacles& found,
+                                absl::string_view clause, Remedy remedy,
+                                absl::string_view first,
+                                absl::string_view second = "") {
+  if (!CanWork(remedy, found)) return "";
+  return absl::StrReplaceAll(clause, {{"$", Advice(remedy, first, second)}});
 }
 
 }  // namespace quorate::problems

@@ -21,25 +21,70 @@ std::string DiskShare(const client::VolumeRecord& volume,
                       volume.used_bytes.value_or(0) >> 20, " MiB of it");
 }
 
-std::string WayBack(const client::VolumeRecord& volume, const std::string& id) {
-  const std::string backup = absl::StrCat(
+std::string AdviceToRestore(const client::VolumeRecord& volume,
+                            const Obstacles& found) {
+  std::string subject = volume.backup_of;
+  if (subject.empty())
+    subject = volume.kind == "named"
+                  ? volume.name
+                  : volume.app_id + " --instance=" + volume.instance_id;
+  std::string one =
+      AdviceUnless(found, "run $", Remedy::kRestoreLostVolume, subject);
+  if (one.empty() || volume.last_backup.empty()) return one;
+  // Marathon 3.3 and earlier do not name the service of a replica.
+  return absl::StrCat(
+      volume.all_replicas_lost && volume.backup_of.empty()
+          ? "run "
+          : one + ", or for all lost volumes ",
       "'mesos volume restore --lost --host_is_off', which finds the backup ",
       volume.last_backup, " or a later one");
-  if (volume.replica.empty()) {
-    return absl::StrCat(Advice(Remedy::kRestoreLostVolume, id),
-                        volume.last_backup.empty()
-                            ? ""
-                            : ", or for all lost volumes " + backup);
-  }
-  if (!volume.all_replicas_lost)
-    return Advice(Remedy::kReplaceReplica, volume.replica);
-  if (!volume.last_backup.empty()) return backup;
-  return absl::StrCat(Advice(Remedy::kReplaceLastReplica, volume.replica),
-                      " to begin empty; no replica is left, and no "
-                      "backup is known");
+}
+
+// Destroying the data is named only after an operator has given up its host.
+std::string AdviceWithoutBackup(const client::VolumeRecord& volume,
+                                const Obstacles& found) {
+  if (volume.all_replicas_lost)
+    return AdviceUnless(
+        found,
+        "run $ to begin empty; no replica is left, and no backup is known",
+        Remedy::kReplaceLastReplica, volume.replica);
+  std::string text =
+      "restore it with --repository if you have a backup, since none is known";
+  if (volume.agent_gone)
+    return text + AdviceUnless(found, "; $ begins empty",
+                               Remedy::kDestroyInstanceData, volume.app_id,
+                               volume.instance_id);
+  if (volume.host_removed)
+    return text + AdviceUnless(found, "; $ begins empty", Remedy::kGiveUpVolume,
+                               volume.name);
+  return text;
 }
 
 }  // namespace
+
+std::string WayBack(const client::VolumeRecord& volume) {
+  const Obstacles found = {
+      .no_backup = volume.no_backup ||
+                   (volume.all_replicas_lost && volume.backup_of.empty() &&
+                    volume.last_backup.empty()),
+      .needed_replica = volume.needed_replica,
+      .transfer_runs = !volume.running_transfer_of.empty(),
+      .just_failed = !volume.failed_restore_of.empty()};
+  const bool has_others = !volume.replica.empty() && !volume.all_replicas_lost;
+  std::string advice =
+      has_others ? AdviceUnless(found, "run $", Remedy::kReplaceReplica,
+                                volume.replica)
+                 : AdviceToRestore(volume, found);
+  if (!advice.empty()) return advice;
+  if (found.transfer_runs)
+    return "await or cancel the transfer in " +
+           Advice(Remedy::kListTransfers, volume.running_transfer_of);
+  if (has_others) return "replace it once the other replicas work without it";
+  if (found.no_backup) return AdviceWithoutBackup(volume, found);
+  return absl::StrCat("remove the cause of its failed restore, which ",
+                      Advice(Remedy::kListTransfers, volume.failed_restore_of),
+                      " shows, and then repeat that");
+}
 
 std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
   const bool named = volume.kind == "named";
@@ -62,13 +107,17 @@ std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
     found.reporter = DiskReporter(volume);
     return found;
   };
+  const Obstacles of_host = {.silent_host = volume.host_silent};
   if (volume.later_writes) {
     return problem(
         "volume_diverged",
         absl::StrCat("a copy of ", id, " on ", volume.host,
                      " may have writes that the volume lacks"),
         absl::StrCat(
-            Advice(Remedy::kSalvageCopy, id, copy), " gets them, and ",
+            volume.host_silent ? "only that host has them" : "",
+            AdviceUnless(of_host, "$ gets them", Remedy::kSalvageCopy, id,
+                         copy),
+            ", and ",
             Advice(named ? Remedy::kDestroyCopy : Remedy::kDestroyInstanceData,
                    id, copy),
             " gives them up"));
@@ -77,24 +126,23 @@ std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
     if (volume.fills_disk_percent == 0 || volume.host_silent)
       return std::nullopt;
     // Without --copy, a new volume of that name would be destroyed too.
-    return filling(
-        "the deleted volume ",
-        Advice(Remedy::kPurgeDeletedVolume, id, copy) + " frees that");
+    return filling("the deleted volume ",
+                   AdviceUnless(of_host, "$ frees that",
+                                Remedy::kPurgeDeletedVolume, id, copy));
   }
   const bool is_needed = named
                              ? !volume.apps.empty()
                              : volume.state != "kept" && volume.state != "idle";
   if (volume.host_silent && is_needed && !IsFormer(volume)) {
     const bool is_gone = volume.host_removed || volume.agent_gone;
-    return problem(
-        "volume_unreachable",
-        absl::StrCat("the volume ", volume.name, " of ",
-                     named ? absl::StrJoin(volume.apps, ", ") : id, " is on ",
-                     volume.host,
-                     is_gone ? ", which is not in the cluster"
-                             : ", which does not answer"),
-        (is_gone ? "run " : "start it or, if it is off for good, run ") +
-            WayBack(volume, id));
+    return problem("volume_unreachable",
+                   absl::StrCat("the volume ", volume.name, " of ",
+                                named ? absl::StrJoin(volume.apps, ", ") : id,
+                                " is on ", volume.host,
+                                is_gone ? ", which is not in the cluster"
+                                        : ", which does not answer"),
+                   (is_gone ? "" : "start it or, if it is off for good, ") +
+                       WayBack(volume));
   }
   if (volume.fills_disk_percent == 0) return std::nullopt;
   return filling(IsFormer(volume) ? "a kept copy of " : "",

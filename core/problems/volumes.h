@@ -14,6 +14,8 @@
 namespace quorate::problems {
 
 std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume);
+// What to do if the volume's host does not return. It begins with a verb.
+std::string WayBack(const client::VolumeRecord& volume);
 // False for a former copy on a silent host, about which nothing can be done.
 bool NeedsAttention(const client::VolumeRecord& volume);
 

@@ -132,6 +132,14 @@ class AdvisedUser {
     return "deploy /app.json";
   }
 
+  // Neither the status nor the explanation of `app` may have `text`.
+  void IsNotTold(const std::string& app, const std::string& text) {
+    const std::string output = Sees("status") + Sees("why " + app);
+    if (absl::StrContains(output, text))
+      absl::StrAppend(&errors_, "did not expect '", text, "' in: ", output,
+                      "\n");
+  }
+
   sim::stack::Stack stack;
 
  private:
@@ -384,12 +392,46 @@ void FollowAdviceOnBackups(AdvisedUser& u) {
 
   u.stack.faults.PowerOff(u.HostOf("/e/db"), 6min);
   u.stack.world.RunFor(2min);
-  u.Follows(Remedy::kRestoreLostVolume, u.Sees("status"));
+  u.Follows(Remedy::kRestoreLostVolume,
+            u.Follows(Remedy::kShowVolume, u.Sees("why e/db")));
   u.stack.world.RunFor(6min);
   const std::string status = u.Sees("status");
   u.Follows(Remedy::kSalvageCopy, status);
   u.Follows(Remedy::kDestroyCopy, status);
   u.Does("down e");
+}
+
+// One volume has no backup, and the user of the other is pinned to the lost
+// host.
+void FollowAdviceAfterAFailedRestore(AdvisedUser& u) {
+  u.Does(u.Writes("h", "{services: {db: {$I}}}"));
+  const std::string host = u.HostOf("/h/db").ip();
+  u.Does(u.Writes(
+      "h", absl::StrReplaceAll(
+               "{services: {db: {$I, volumes: ['x:/x'], $P}, cache: {$I, "
+               "volumes: ['y:/y'], $P}}, volumes: {x: {}, y: {}}}",
+               {{"$P", "deploy: {placement: {constraints: [node.hostname == " +
+                           host + "]}}"}})));
+  u.Does("volume backup /h/x --repository=s3:b --password_file=/key");
+  const std::string agent = u.HostOf("/h/db").id();
+  u.HostOf("/h/db").LosePower();
+  u.stack.world.RunFor(2min);
+  u.IsNotTold("h/cache", "volume restore /h/y");
+  u.IsNotTold("h/cache", "volume delete");
+
+  u.Fails("drain --mark_gone --now " + agent, "Restore them");
+  u.Does("drain --mark_gone --leave_volumes --now " + agent);
+  u.stack.world.RunFor(30s);
+  u.IsNotTold("h/db", "mesos logs");
+  u.Fails("status", "volume restore --lost");
+  u.Sees("volume restore --lost --detach");
+  u.IsNotTold("h/db", "'mesos volume restore");
+  u.stack.world.RunFor(15min);
+  u.IsNotTold("h/db", "'mesos volume restore");
+  const std::string status = u.Fails("status", "its failed restore");
+  u.Follows(Remedy::kListTransfers, status);
+  u.Follows(Remedy::kGiveUpVolume, status);
+  u.Does("down h");
 }
 
 void FollowAdviceOnReplicas(AdvisedUser& u) {
@@ -421,12 +463,13 @@ void FollowAdviceOnHosts(AdvisedUser& u) {
 }
 
 SCENARIO(Remedies, EachEndsTheStateThatAdvisesIt) {
-  AdvisedUser user(world, /*hosts=*/7);  // The steps give up five.
+  AdvisedUser user(world, /*hosts=*/8);  // The steps give up six.
   for (const auto step :
        {FollowAdviceOnHosts, FollowAdviceOnMounts, FollowAdviceOnVolumes,
         FollowAdviceOnSecrets, FollowAdviceOnServices, FollowAdviceOnOperations,
         FollowAdviceOnTeams, FollowAdviceOnSources, FollowAdviceOnKeptData,
-        FollowAdviceOnBackups, FollowAdviceOnReplicas}) {
+        FollowAdviceOnBackups, FollowAdviceAfterAFailedRestore,
+        FollowAdviceOnReplicas}) {
     if (!world.failure()) step(user);
   }
   if (!world.failure()) user.RequireAllRemedies();

@@ -11,6 +11,7 @@
 #include "core/cli/commands/compose_lookups.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/follow_command.h"
+#include "core/cli/commands/host_names.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/older_marathon.h"
 #include "core/cli/commands/operations_command.h"
@@ -214,7 +215,7 @@ RunRequest QueueRun(Session& session, const Workload& job,
     if (!may_repeat || session.clock().Now() >= deadline) {
       session.Fail(absl::StrCat(
           queued.status().message(), "; the run may be queued, so check with ",
-          problems::Advice(problems::Remedy::kShowOutput, job.FullName()),
+          problems::Advice(problems::Remedy::kExplainApp, job.FullName()),
           " before you repeat it"));
     }
     session.Sleep(std::chrono::seconds(1));
@@ -508,8 +509,11 @@ void RunJob(Session& session) {
   const client::Run run = AwaitRun(session, job, request);
   session.Show(run.source, {});
   if (run.outcome == "succeeded") return;
-  session.Note(problems::Advice(problems::Remedy::kShowOutput, job.FullName()) +
-               " shows its output");
+  const std::string advice = problems::AdviceUnless(
+      ObstaclesOfAgent(
+          session, run.attempts.empty() ? "" : run.attempts.back().agent_id),
+      "$ shows its output", problems::Remedy::kShowOutput, job.FullName());
+  if (!advice.empty()) session.Note(advice);
   session.Exit(Session::kFailed);
 }
 

@@ -34,11 +34,13 @@ namespace {
 void ConfirmEmptiedPaths(Session& session, const std::set<std::string>& paths,
                          bool dry_run) {
   for (const std::string& path : paths) {
-    session.Progress(Printable(
-        absl::StrCat("warning: ", path,
-                     " becomes a volume, without the files that the running "
-                     "instance has there; save them first with ",
-                     problems::Advice(problems::Remedy::kSaveFiles, path))));
+    session.Progress(Printable(absl::StrCat(
+        "warning: ", path,
+        " becomes a volume, without the files that the running "
+        "instance has there",
+        problems::AdviceUnless({},
+                               "; if its host is up, save them first with $",
+                               problems::Remedy::kSaveFiles, path))));
   }
   if (!paths.empty() && !dry_run &&
       !session.shell().Confirm("Go on without those files?").value_or(true))

@@ -1,5 +1,7 @@
 #include "core/cli/commands/host_names.h"
 
+#include "core/client/cluster.h"
+
 namespace quorate::cli::commands {
 namespace {
 
@@ -47,6 +49,15 @@ State WithHostNames(Session& session, State state) {
 std::string HostAddress(Session& session, const std::string& word) {
   const client::JoinedHost* host = session.FindHost(word);
   return host == nullptr ? word : host->ip;
+}
+
+problems::Obstacles ObstaclesOfAgent(Session& session,
+                                     const std::string& agent_id) {
+  if (agent_id.empty() || session.json() || !session.HasMaster()) return {};
+  const auto list = session.AskMaster<client::AgentList>(
+      {.target = "/slaves?slave_id=" + http::PercentEncode(agent_id)});
+  return {.silent_host = list.ok() && (list->agents.empty() ||
+                                       list->agents.front().is_disconnected())};
 }
 
 std::string TaskSentence(Session& session, TaskSummary task) {

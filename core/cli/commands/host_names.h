@@ -12,6 +12,7 @@
 #include "core/cli/commands/session.h"
 #include "core/cli/views.h"
 #include "core/cli/workloads/task_selection.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli::commands {
 
@@ -33,6 +34,10 @@ State WithHostNames(Session& session, State state);
 
 // The address of the joined host `word`, or else `word` itself.
 std::string HostAddress(Session& session, const std::string& word);
+
+// Finds none if the masters cannot tell.
+problems::Obstacles ObstaclesOfAgent(Session& session,
+                                     const std::string& agent_id);
 
 std::string TaskSentence(Session& session, TaskSummary task);
 

@@ -100,9 +100,8 @@ client::Operation ReadOperation(Session& session, const std::string& id,
   const std::string id = Printable(operation.id);
   absl::StrAppend(
       &text, "\nUse ", problems::Advice(problems::Remedy::kFollowOperation, id),
-      operation.cancellable
-          ? ", or " + problems::Advice(problems::Remedy::kCancelOperation, id)
-          : "",
+      problems::AdviceUnless({.too_late = !operation.cancellable}, ", or $",
+                             problems::Remedy::kCancelOperation, id),
       ".");
   session.Fail(text, Session::kFailed);
 }
@@ -219,9 +218,10 @@ void RequireNoneLeftDown(Session& session, const client::Operation& operation) {
     session.Fail(Printable(absl::StrCat(
                      operation.subject,
                      " is drained, but a service is down for lack of room; add "
-                     "a host, or run ",
-                     problems::Advice(problems::Remedy::kReactivateHost,
-                                      operation.subject))),
+                     "a host",
+                     problems::AdviceUnless({}, ", or run $",
+                                            problems::Remedy::kReactivateHost,
+                                            operation.subject))),
                  Session::kFailed);
   }
 }

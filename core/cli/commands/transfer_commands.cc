@@ -188,9 +188,10 @@ std::string TransferOutcome(Session& session, client::Transfer t) {
         &text, t.backup.empty() ? "" : ", from the backup " + t.backup + ",",
         " is now on ", t.to, t.error.empty() ? "" : ", but ", t.error,
         ". Its former data stays on ", t.from,
-        t.kept_for_good ? " until you delete it" : " for a time", "; ",
-        problems::Advice(problems::Remedy::kReturnToCopy, t.volume, t.source),
-        " returns to it");
+        t.kept_for_good ? " until you delete it" : " for a time",
+        problems::AdviceUnless(
+            ObstaclesOfAgent(session, t.source_agent), "; $ returns to it",
+            problems::Remedy::kReturnToCopy, t.volume, t.source));
   } else if (t.error.empty()) {
     absl::StrAppend(&text, " has the new backup ",
                     t.backup.empty() ? t.id : t.backup);

@@ -92,7 +92,23 @@ json::Value FetchDefinition(Session& session, const Workload& workload) {
 
 std::vector<std::string> AppStateLines(Session& session, Workload app) {
   app.summary = WithHostNames(session, app.summary);
-  return WhyAppLines(app);
+  return WhyAppLines(
+      app,
+      ObstaclesOfAgent(
+          session,
+          app.app().last_failure.value_or(client::TaskFailure()).agent_id));
+}
+
+std::vector<std::string> JobStateLines(Session& session, const Workload& job,
+                                       const json::Value& definition,
+                                       const client::RunList& history) {
+  const bool has_run =
+      !history.runs.empty() && !history.runs.front().attempts.empty();
+  return WhyJobLines(
+      job, client::As<client::Job>(definition), history,
+      ObstaclesOfAgent(
+          session,
+          has_run ? history.runs.front().attempts.back().agent_id : ""));
 }
 
 void ExplainWorkload(Session& session, const Workload& workload) {
@@ -103,11 +119,9 @@ void ExplainWorkload(Session& session, const Workload& workload) {
   json::Value::Object answer = workload.summary.members();
   answer["lastRun"] =
       runs.runs.empty() ? json::Value() : runs.runs.front().source;
-  session.Show(
-      json::Value(answer),
-      WhyJobLines(workload,
-                  client::As<client::Job>(FetchDefinition(session, workload)),
-                  runs));
+  session.Show(json::Value(answer),
+               JobStateLines(session, workload,
+                             FetchDefinition(session, workload), runs));
 }
 
 // Replaces the ids in the first column of a table of tasks by their short
@@ -228,9 +242,8 @@ void ShowWorkload(Session& session) {
       WithHostNames(session, session.Check(FetchTasks(session, workload)));
   const auto runs = client::As<client::RunList>(tasks);
   std::vector<std::string> lines =
-      workload.is_job()
-          ? WhyJobLines(workload, client::As<client::Job>(definition), runs)
-          : AppStateLines(session, workload);
+      workload.is_job() ? JobStateLines(session, workload, definition, runs)
+                        : AppStateLines(session, workload);
   AppendBlock(DefinitionLines(definition), lines);
   std::vector<std::string> table =
       workload.is_job()

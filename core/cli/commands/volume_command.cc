@@ -21,6 +21,7 @@
 #include "core/client/volumes.h"
 #include "core/marathon/spec/id.h"
 #include "core/problems/remedies.h"
+#include "core/problems/volumes.h"
 
 namespace quorate::cli::commands {
 
@@ -367,6 +368,8 @@ void ShowVolumes(Session& session, const std::string& id) {
     print("  used      ", DescribeUse(volume));
     if (const std::string advice = VolumeAdvice(volume); !advice.empty())
       print("  ", advice);
+    if (const auto problem = problems::ProblemOfVolume(volume))
+      print("  ", problem->summary, "; ", problem->remedy);
   }
 }
 
@@ -402,10 +405,11 @@ std::vector<std::string> DeletionLines(const client::VolumeList& list,
                   ", but its files remain; ",
                   problems::Advice(problems::Remedy::kUndeleteVolume,
                                    volume.name),
-                  " brings it back, and ",
-                  problems::Advice(problems::Remedy::kPurgeDeletedVolume,
-                                   volume.name, volume.copy_id),
-                  " erases them")
+                  " brings it back",
+                  problems::AdviceUnless({.silent_host = volume.host_silent},
+                                         ", and $ erases them",
+                                         problems::Remedy::kPurgeDeletedVolume,
+                                         volume.name, volume.copy_id))
             : absl::StrCat(dry_run ? "would destroy " : "destroying ", place)));
   }
   return lines;

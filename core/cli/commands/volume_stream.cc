@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cli/commands/cluster_commands.h"
+#include "core/cli/commands/host_names.h"
 #include "core/cli/deploy/deployer.h"
 #include "core/cli/table.h"
 #include "core/client/refusal.h"
@@ -80,10 +81,10 @@ client::Transfer VolumeStream::AwaitEnd() {
   if (transfer_.switched)
     absl::StrAppend(&text, " on ", session_.HostName(transfer_.to));
   if (transfer_.switched && !transfer_.source.empty())
-    absl::StrAppend(&text, "; ",
-                    problems::Advice(problems::Remedy::kReturnToCopy,
-                                     transfer_.volume, transfer_.source),
-                    " returns to its former data");
+    text += problems::AdviceUnless(
+        ObstaclesOfAgent(session_, transfer_.source_agent),
+        "; $ returns to its former data", problems::Remedy::kReturnToCopy,
+        transfer_.volume, transfer_.source);
   session_.Progress(Printable(text));
   return transfer_;
 }

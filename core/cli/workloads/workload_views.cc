@@ -54,9 +54,29 @@ std::string QueueCauseOf(const client::AppSummary& app) {
                                                                     : "";
 }
 
+std::string OutputLine(const std::string& name,
+                       const problems::Obstacles& of_host) {
+  const std::string advice =
+      problems::AdviceUnless(of_host, "  $ shows its output",
+                             problems::Remedy::kShowOutput, Printable(name));
+  return advice.empty() ? "  its output is on a host that does not answer"
+                        : advice;
+}
+
 }  // namespace
 
 std::vector<std::string> WhyAppLines(const Workload& app) {
+  return WhyAppLines(app, {});
+}
+
+std::vector<std::string> WhyJobLines(const Workload& job,
+                                     const client::Job& definition,
+                                     const client::RunList& history) {
+  return WhyJobLines(job, definition, history, {});
+}
+
+std::vector<std::string> WhyAppLines(const Workload& app,
+                                     const problems::Obstacles& of_host) {
   client::AppSummary summary = app.app();
   const std::string reason = Printable(std::exchange(summary.reason, ""));
   std::vector<std::string> lines = {
@@ -74,10 +94,7 @@ std::vector<std::string> WhyAppLines(const Workload& app) {
     lines.push_back(absl::StrCat(
         "  a task last failed at ", Printable(failure->timestamp), " on ",
         Printable(failure->host), ": ", Printable(failure->message)));
-    lines.push_back(absl::StrCat("  ",
-                                 problems::Advice(problems::Remedy::kShowOutput,
-                                                  Printable(failure->task_id)),
-                                 " shows its output"));
+    lines.push_back(OutputLine(failure->task_id, of_host));
   }
   for (std::string& line : WarningLines(summary)) {
     lines.push_back(std::move(line));
@@ -87,7 +104,8 @@ std::vector<std::string> WhyAppLines(const Workload& app) {
 
 std::vector<std::string> WhyJobLines(const Workload& job,
                                      const client::Job& definition,
-                                     const client::RunList& history) {
+                                     const client::RunList& history,
+                                     const problems::Obstacles& of_host) {
   const client::JobSummary summary = job.job();
   std::vector<std::string> lines = {
       absl::StrCat(job.FullName(), ": ", Printable(summary.state))};
@@ -116,11 +134,8 @@ std::vector<std::string> WhyJobLines(const Workload& job,
             : " that meets " + json::ToText(definition.constraints),
         "; see 'mesos agents' and 'mesos why chronos'")));
   }
-  if (!last.attempts.empty()) {
-    lines.push_back(
-        "  " + problems::Advice(problems::Remedy::kShowOutput, job.FullName()) +
-        " shows its output");
-  }
+  if (!last.attempts.empty())
+    lines.push_back(OutputLine(job.FullName(), of_host));
   return lines;
 }
 

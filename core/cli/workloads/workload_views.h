@@ -9,6 +9,7 @@
 #include "core/cli/workloads/names.h"
 #include "core/client/jobs.h"
 #include "core/json/value.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli {
 
@@ -19,6 +20,14 @@ std::vector<std::string> WhyAppLines(const Workload& app);
 std::vector<std::string> WhyJobLines(const Workload& job,
                                      const client::Job& definition,
                                      const client::RunList& history);
+
+// `of_host` is about the host of the last failure or attempt.
+std::vector<std::string> WhyAppLines(const Workload& app,
+                                     const problems::Obstacles& of_host);
+std::vector<std::string> WhyJobLines(const Workload& job,
+                                     const client::Job& definition,
+                                     const client::RunList& history,
+                                     const problems::Obstacles& of_host);
 
 // The main fields of any definition, one in a line.
 std::vector<std::string> DefinitionLines(const json::Value& definition);

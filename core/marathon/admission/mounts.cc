@@ -20,6 +20,7 @@
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/spec/service_policies.h"
+#include "core/marathon/state/obstacles.h"
 #include "core/problems/remedies.h"
 
 namespace quorate::marathon {
@@ -201,12 +202,15 @@ void CheckReplacedVolumes(Review& review) {
     for (const auto& [source, mount] : MountsOnlyOf(*after, *before)) {
       if (!source.is_named || !review.state.CopiesOf(source.name).empty())
         continue;
+      const std::string advice = problems::AdviceUnless(
+          ObstaclesOfAgent(review.state, left->agent->id), "run $",
+          problems::Remedy::kCreateOtherVolume, source.name,
+          left->agent->name());
       review.Refuse(absl::FailedPreconditionError(
           StrCat(after->id, " has its data in the volume ", left->name,
                  ", and would start on the new, empty volume ", source.name,
-                 ". Correct the name, or first run ",
-                 problems::Advice(problems::Remedy::kCreateOtherVolume,
-                                  source.name, left->agent->name()))));
+                 ". Correct the name, or first ",
+                 advice.empty() ? "create that volume" : advice)));
     }
   }
 }
@@ -391,14 +395,19 @@ void CheckVolumeHosts(Review& review) {
         continue;
       // A pin stands for host paths, which cannot move.
       if (name.ends_with(".anchor")) std::swap(first, copy);
+      const AgentTable& agents = review.state.agents;
+      const std::string advice = problems::AdviceUnless(
+          {.silent_host = agents.IsSilent(first->agent->id) ||
+                          agents.IsSilent(copy->agent->id)},
+          "run $ first", problems::Remedy::kGatherVolumes, copy->name,
+          first->agent->name());
       review.Object(
           after->id,
           StrCat("It could not start, because the volume ", first->name,
                  " is on ", first->agent->name(), ", and ", copy->name, " on ",
-                 copy->agent->name(), "; run ",
-                 problems::Advice(problems::Remedy::kGatherVolumes, copy->name,
-                                  first->agent->name()),
-                 " first"));
+                 copy->agent->name(), "; ",
+                 advice.empty() ? "move one of them once both hosts answer"
+                                : advice));
       break;
     }
   }
@@ -467,13 +476,16 @@ void AnnounceLostFiles(Review& review) {
           }))
         continue;
       hides_files = true;
-      review.Announce(Consequence::Kind::kData, id,
-                      StrCat("The new volume ", source.name,
-                             " does not get the files that "
-                             "it has written to ",
-                             path, "; save them first with ",
-                             problems::Advice(problems::Remedy::kSaveFiles,
-                                              StrCat(id, ":", path))));
+      review.Announce(
+          Consequence::Kind::kData, id,
+          StrCat("The new volume ", source.name,
+                 " does not get the files that "
+                 "it has written to ",
+                 path,
+                 problems::AdviceUnless(
+                     ObstaclesOfInstances(review.state, workload),
+                     "; save them first with $", problems::Remedy::kSaveFiles,
+                     StrCat(id, ":", path))));
     }
     const std::string paths = UnmountedPathsOf(workload);
     if (hides_files || paths.empty() ||
@@ -505,9 +517,11 @@ void AnnounceWrittenFiles(Review& review) {
             return IsNamed(next) && next.container_path == path;
           }))
         continue;
-      review.Announce(Consequence::Kind::kData, id,
-                      StrCat("It loses what it has written to ", path, "; ",
-                             AdviceForWrittenFile(id, path)));
+      review.Announce(
+          Consequence::Kind::kData, id,
+          StrCat("It loses what it has written to ", path, "; ",
+                 AdviceForWrittenFile(
+                     id, path, ObstaclesOfInstances(review.state, workload))));
     }
   }
 }

@@ -16,6 +16,7 @@
 #include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/service_policies.h"
+#include "core/marathon/state/obstacles.h"
 #include "core/marathon/state/shortages.h"
 #include "core/problems/remedies.h"
 
@@ -131,10 +132,11 @@ std::string VolumeReason(const State& state, const Workload& workload,
                       : absl::StrJoin(state.unrecorded.awaited, ", "),
                   " (see 'mesos help volume')");
   }
-  return StrCat(places, "; start agent ", first->agent->id,
-                " if it is down, or run ",
-                problems::Advice(problems::Remedy::kReactivateHost, host),
-                " if it is drained");
+  return StrCat(
+      places, "; start agent ", first->agent->id, " if it is down",
+      problems::AdviceUnless(ObstaclesOfAgent(state, first->agent->id),
+                             ", or run $ if it is drained",
+                             problems::Remedy::kReactivateHost, host));
 }
 
 // Names a kept volume on an agent that lacks disk space for `queue`, if any.

@@ -15,6 +15,7 @@
 #include "core/marathon/engine/volumes/volume_survey.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
+#include "core/marathon/http/way_back.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/problems/remedies.h"
 #include "core/volume_protocol/name.h"
@@ -130,34 +131,13 @@ absl::StatusOr<const VolumeCopy*> CopyToUndelete(const Call& call) {
                      "' is kept; see 'mesos volume list --deleted'"));
   }
   if (call.state().CopiesOf(call.id).empty()) return deleted.front();
-  return absl::AlreadyExistsError(
-      absl::StrCat("A new volume has the name ", call.id, "; ",
-                   problems::Advice(problems::Remedy::kReturnToCopy, call.id,
-                                    deleted.front()->id),
-                   " replaces it with the deleted one"));
-}
-
-// Names the backup that 'mesos volume restore --lost' would find. `app` is set
-// for the volume of a replica.
-void PutWayBack(const Call& call, const VolumeCopy& copy, const RunSpecPtr& app,
-                ObjectWriter& out) {
-  const BackupPlans& plans = call.engine.transfers().plans();
-  std::vector<std::string> keys;
-  if (app) {
-    if (!HasLostAllReplicas(call.state(), *app)) return;
-    out.Put("allReplicasLost", true);
-    keys = plans.SourcesFor(*app);
-  } else {
-    const std::set<std::string> others = plans.BackedUpWith(copy.name);
-    keys = {copy.name};
-    keys.insert(keys.end(), others.begin(), others.end());
-  }
-  for (const std::string& key : keys) {
-    const auto& ids = plans.HistoryOf(key, key).backups();
-    if (ids.empty()) continue;
-    out.Put("lastBackup", *ids.rbegin());
-    return;
-  }
+  return absl::AlreadyExistsError(absl::StrCat(
+      "A new volume has the name ", call.id,
+      problems::AdviceUnless(
+          {.silent_host =
+               call.state().agents.IsSilent(deleted.front()->agent->id)},
+          "; $ replaces it with the deleted one",
+          problems::Remedy::kReturnToCopy, call.id, deleted.front()->id)));
 }
 
 }  // namespace
@@ -190,10 +170,7 @@ void PutVolumeUsage(const Call& call, const Agent& agent, const std::string& id,
   out.Put("measuring", usage.measuring);
   if (usage.fills_disk_percent > 0)
     out.Put("fillsDiskPercent", usage.fills_disk_percent);
-  const AgentTable& agents = call.state().agents;
-  const KnownAgent* known = agents.Find(agent.id);
-  if (agents.IsSuspected(agent.id) ||
-      (agents.detailed() && !agent.id.empty() && !(known && known->listed)))
+  if (call.state().agents.IsSilent(agent.id))
     out.Put("hostSilent", true).Put("hostName", agent.name());
 }
 
@@ -213,10 +190,11 @@ void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
   if (app && call.Reads(app->id))
     out.Put("replica", ReplicaName(app->id, ReplicaOfVolume(*app, copy.name)));
   if (copy.goal == VolumeCopy::Goal::kCurrent &&
-      IsLostAgent(call.state(), *copy.agent)) {
-    if (call.state().agents.IsRemoved(copy.agent->id))
+      call.state().agents.IsSilent(copy.agent->id)) {
+    if (IsLostAgent(call.state(), *copy.agent) &&
+        call.state().agents.IsRemoved(copy.agent->id))
       out.Put("hostRemoved", true);
-    PutWayBack(call, copy, app, out);
+    PutWayBack(call, copy.name, copy.id, out);
   }
   out.Put("createdAt", copy.created_at);
   out.PutIfSet("expiresAt",

@@ -27,6 +27,7 @@
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/service_policies.h"
+#include "core/marathon/state/obstacles.h"
 #include "core/marathon/state/replicas.h"
 #include "core/marathon/views/services.h"
 #include "core/marathon/views/warnings.h"
@@ -253,7 +254,9 @@ void AddWrittenFiles(const Call& call, const Workload& workload, Found& out) {
        .summary = absl::StrCat(
            workload.id, " has changed ", absl::StrJoin(paths, ", "),
            ", and an upgrade or another host would not get that change"),
-       .remedy = AdviceForWrittenFile(workload.id, *paths.begin()),
+       .remedy =
+           AdviceForWrittenFile(workload.id, *paths.begin(),
+                                ObstaclesOfInstances(call.state(), workload)),
        .owner = workload.id});
 }
 

@@ -14,6 +14,7 @@
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
+#include "core/marathon/http/way_back.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/state/replicas.h"
@@ -112,7 +113,7 @@ absl::StatusOr<std::vector<std::string>> VolumesToReplace(const Call& call) {
   if (HasLostAllReplicas(call.state(), *spec)) {
     return absl::FailedPreconditionError(
         absl::StrCat(ReplicaName(call.id, index),
-                     " would stay empty: ", AdviceForLostReplicas(call.id),
+                     " would stay empty: ", WayBackOfReplicas(call, *spec),
                      ". To begin without data, add --force (force=true)"));
   }
   RETURN_IF_ERROR(CheckReplaceable(workload, index));

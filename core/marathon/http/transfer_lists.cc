@@ -43,6 +43,7 @@ void WriteTransfer(const records::Transfer* transfer, ObjectWriter& out) {
   out.PutIfSet("newVolumes", TextsOf(t.new_volumes()));
   out.PutIfSet("undoneBy", t.undone_by()).PutIfSet("service", t.service());
   if (t.kept_for_good()) out.Put("keptForGood", true);
+  out.PutIfSet("sourceAgentId", t.source_agent());
   if (t.has_paused_seconds()) out.Put("pausedSeconds", t.paused_seconds());
   out.Put("startedAt", TimeOfSeconds(t.started_at()));
   if (t.has_finished_at())

@@ -256,9 +256,9 @@ absl::Status CheckNoReplicaIsSetBack(const Call& call,
       record.force() || record.has_scope() || !app)
     return absl::OkStatus();
   if (HasLostAllReplicas(call.state(), *app))
-    return absl::FailedPreconditionError(
-        absl::StrCat(call.id, " belongs to one of several replicas; ",
-                     AdviceForLostReplicas(app->id)));
+    return absl::FailedPreconditionError(absl::StrCat(
+        call.id, " belongs to one of several replicas; ",
+        "no replica is left, so name the service ", app->id, " instead"));
   return absl::FailedPreconditionError(
       absl::StrCat(call.id,
                    " belongs to one of several replicas, and the others may "
@@ -332,11 +332,10 @@ bool GivesWay(const TransferRecord& other) {
   return other.scheduled() || other.switched();
 }
 
-absl::Status TransferIsInTheWay(const TransferRecord& other,
-                                const std::string& id) {
+absl::Status TransferIsInTheWay(const TransferRecord& other) {
   return absl::FailedPreconditionError(absl::StrCat(
       "The transfer ", other.id(), " has not ended; wait for it, or run ",
-      problems::Advice(problems::Remedy::kCancelTransfer, SubjectOfPlan(id))));
+      problems::Advice(problems::Remedy::kCancelTransfer, other.volume())));
 }
 
 absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
@@ -374,7 +373,7 @@ absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
         call.engine.transfers().InTheWayOf(record.kind(), each.id);
     if (other != nullptr && !GivesWay(*other) &&
         (PlanOf(*other) == call.id || other->kind() != other->BACKUP))
-      return TransferIsInTheWay(*other, call.id);
+      return TransferIsInTheWay(*other);
     if (record.kind() == record.MOVE && IsNamedSeries(each.id)) {
       for (const std::string& name : CompanionsOf(call.state(), each.id))
         RETURN_IF_ERROR(call.caller.Check(rights::Right::kAdminister, name));
@@ -631,7 +630,7 @@ absl::Status WantReversalOfService(const Call& call, WantedTransfers& wanted) {
       continue;
     const TransferRecord* other = transfers.UnfinishedOf(ReplicasKey(call.id));
     if (other != nullptr && !GivesWay(*other))
-      return TransferIsInTheWay(*other, call.id);
+      return TransferIsInTheWay(*other);
     RETURN_IF_ERROR(
         call.caller.Check(rights::Right::kAdminister, each.volume()));
     request.record.MergeFrom(transfers.ReversalOf(each));

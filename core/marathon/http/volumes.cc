@@ -12,6 +12,7 @@
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/named_volumes.h"
 #include "core/marathon/http/responses.h"
+#include "core/marathon/http/way_back.h"
 #include "core/marathon/requests/admission.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/named_mounts.h"
@@ -72,6 +73,8 @@ http::Response VolumeList(const Call& call, const ReservationList& owners,
     } else {
       out.PutIfSet("expiresAt", owner->expires_at);
     }
+    if (call.state().agents.IsSilent(owner->agent->id))
+      PutWayBack(call, owner->spec_id, owner->id, out);
     PutVolumeUsage(call, *owner->agent,
                    VolumeId(owner->id, *volume, owner->volume_ids.get()), out);
   };

@@ -65,6 +65,13 @@ class AgentTable {
     return suspects_ && suspects_->contains(id);
   }
 
+  // True if the agent is known not to answer, or to have left.
+  bool IsSilent(const std::string& id) const {
+    const KnownAgent* known = Find(id);
+    return IsSuspected(id) ||
+           (detailed_ && !id.empty() && !(known && known->listed));
+  }
+
   // True if the master no longer expects the agent to return. That is known
   // only while a named volume is missing.
   bool IsRemoved(const std::string& id) const {

@@ -133,7 +133,11 @@ absl::Status CheckNoVolumes(const Context& context,
       left.size() > 1 ? absl::StrCat(" and ", left.size() - 1, " more") : "",
       operation.steps(0) == HostOperation::CHECK ? ", so nothing was changed"
                                                  : ", so it was not retired",
-      "; see 'mesos volume list'. --move_volumes moves them. --leave_volumes "
+      "; see 'mesos volume list'. ",
+      ConnectedAgents(context, operation).empty()
+          ? "Restore them elsewhere first"
+          : "--move_volumes moves them",
+      ". --leave_volumes "
       "retires it anyway, and its apps stay down"));
 }
 

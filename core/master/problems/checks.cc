@@ -67,7 +67,8 @@ Problem HostDown(const std::string& agent_id, const std::string& name,
       absl::StrCat(name.empty() ? "agent " : "the agent on ", shown,
                    " does not answer"),
       absl::StrCat(
-          "start the host and its mesos-agent; if it is lost, run ",
+          "start the host and its mesos-agent; if it is lost, restore any "
+          "volumes that it has, and run ",
           joined ? problems::Advice(problems::Remedy::kRemoveDeadHost, name)
                  : problems::Advice(problems::Remedy::kGiveUpAgent, agent_id)));
   problem.severity = kCritical;

@@ -292,7 +292,7 @@ std::string NameOfHost(const AgentTable& agents, const std::string& hostname) {
 
 // Returns true if the move has succeeded.
 bool ReportMove(const AgentTable& agents, const records::Transfer& move,
-                wire::EvacuationReport& report) {
+                bool retires, wire::EvacuationReport& report) {
   std::string name = move.volume();
   if (!move.companions().empty())
     absl::StrAppend(&name, " (with ", absl::StrJoin(move.companions(), ", "),
@@ -305,12 +305,13 @@ bool ReportMove(const AgentTable& agents, const records::Transfer& move,
   if (move.has_undone_by()) {
     report.add_notes(absl::StrCat(name, " is moving back to ", from));
   } else if (move.switched()) {
-    report.add_notes(
-        absl::StrCat(name, " is now on ", NameOfHost(agents, move.to()),
-                     ". Its former data stays on ", from, " for a time; ",
-                     problems::Advice(problems::Remedy::kReturnToCopy,
-                                      move.volume(), move.source()),
-                     " returns to it"));
+    report.add_notes(absl::StrCat(
+        name, " is now on ", NameOfHost(agents, move.to()),
+        ". Its former data stays on ", from, " for a time",
+        problems::AdviceUnless(
+            {.silent_host = retires || agents.IsSilent(move.source_agent())},
+            "; once that host is active, $ returns to it",
+            problems::Remedy::kReturnToCopy, move.volume(), move.source())));
   }
   if (move.state() == move.SUCCEEDED) return true;
   report.set_error(absl::StrCat("the move of ", name, " failed while ",
@@ -482,7 +483,8 @@ void Evacuations::MoveVolumes(const Request& request, Report& report) {
   for (const uint64_t number : moves.transfers) {
     const auto move = transfers_.all().find(number);
     if (move != transfers_.all().end() &&
-        !ReportMove(context_.state.agents, move->second, report))
+        !ReportMove(context_.state.agents, move->second, request.retires(),
+                    report))
       return;
   }
   const auto volumes = VolumesOf(context_.state, request);
@@ -502,7 +504,7 @@ void Evacuations::MoveVolumes(const Request& request, Report& report) {
     move = &transfers_.Add(std::move(wanted), series);
   }
   moves.transfers.push_back(move->number());
-  ReportMove(context_.state.agents, *move, report);
+  ReportMove(context_.state.agents, *move, request.retires(), report);
 }
 
 void Evacuations::Withdraw(const Request& request) {

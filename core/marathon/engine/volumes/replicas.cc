@@ -133,8 +133,8 @@ bool HasLostAllReplicas(const State& state, const RunSpec& spec) {
 
 std::string AdviceForLostReplicas(const std::string& app_id) {
   return "no replica is left, so start their hosts or, if those are off for "
-         "good, run " +
-         problems::Advice(problems::Remedy::kRestoreLostVolume, app_id);
+         "good, see " +
+         problems::Advice(problems::Remedy::kShowVolume, app_id);
 }
 
 absl::Status CheckReplaceable(const Workload& workload, int index) {

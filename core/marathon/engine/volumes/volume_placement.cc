@@ -15,6 +15,7 @@
 #include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/residency.h"
+#include "core/marathon/state/obstacles.h"
 #include "core/marathon/tasks/ids.h"
 #include "core/problems/remedies.h"
 
@@ -113,6 +114,7 @@ void TieSidecar(const Catalog& catalog, const RunSpecPtr& spec,
     users[name].push_back(spec);
 }
 
+// Only the list of volumes knows whether a restore can work.
 std::string AdviceForSilentHost(const State& state, const RunSpec& spec,
                                 int index, const VolumeCopy& copy) {
   if (HasLostAllReplicas(state, spec)) {
@@ -121,19 +123,25 @@ std::string AdviceForSilentHost(const State& state, const RunSpec& spec,
                                return state.agents.IsRemoved(each->agent->id);
                              }))
       return AdviceForLostReplicas(spec.id);
-    return "no replica's host is in the cluster, so run " +
-           problems::Advice(problems::Remedy::kRestoreLostVolume, spec.id);
+    return "no replica's host is in the cluster, so see " +
+           problems::Advice(problems::Remedy::kShowVolume, spec.id);
   }
-  const std::string command =
-      index > 0
-          ? problems::Advice(problems::Remedy::kReplaceReplica,
-                             ReplicaName(spec.id, index))
-          : problems::Advice(problems::Remedy::kRestoreLostVolume, copy.name);
+  std::string advice;
+  if (index > 0)
+    advice = problems::AdviceUnless(
+        {.needed_replica =
+             !CheckReplaceable(*state.FindWorkload(spec.id), index).ok(),
+         .transfer_runs = !copy.hold.empty()},
+        "run $", problems::Remedy::kReplaceReplica,
+        ReplicaName(spec.id, index));
+  if (advice.empty())
+    advice =
+        "see " + problems::Advice(problems::Remedy::kShowVolume, copy.name);
   const bool is_lost = IsLostAgent(state, *copy.agent);
   if (is_lost && state.agents.IsRemoved(copy.agent->id))
-    return "that host is not in the cluster, so run " + command;
-  if (index > 0) return "start it, or run " + command;
-  return is_lost ? "start it or, if that host is off for good, run " + command
+    return "that host is not in the cluster, so " + advice;
+  if (index > 0) return "start it, or " + advice;
+  return is_lost ? "start it or, if that host is off for good, " + advice
                  : "start it";
 }
 
@@ -238,12 +246,10 @@ std::string VolumeWaitReason(const State& state, const Workload& workload) {
   if (workload.queue->offers.last_unused.contains(first->agent->id) ||
       (workload.failures > 0 && RestartPolicyOf(spec).max_failures))
     return reason;
-  if (const KnownAgent* known = state.agents.Find(first->agent->id);
-      state.agents.detailed() && known != nullptr && !known->closed)
-    return reason;
-  return absl::StrCat(reason, "; if that is drained, run ",
-                      problems::Advice(problems::Remedy::kReactivateHost, host),
-                      " or 'mesos volume move'");
+  return reason + problems::AdviceUnless(
+                      ObstaclesOfAgent(state, first->agent->id),
+                      "; if that is drained, run $ or 'mesos volume move'",
+                      problems::Remedy::kReactivateHost, host);
 }
 
 VolumeSharers::VolumeSharers(const State& state, std::vector<std::string> names)

@@ -136,13 +136,13 @@ void WrittenFiles::OnAnswer(const std::string& agent_id,
   if (has_ended && answer.written().empty()) findings_.erase(found);
 }
 
-std::string AdviceForWrittenFile(const std::string& id,
-                                 const std::string& path) {
-  return absl::StrCat("to keep that, run ",
-                      problems::Advice(problems::Remedy::kSaveWrittenFile,
-                                       absl::StrCat(id, ":", path)),
-                      " with the project's file, and then 'mesos deploy "
-                      "--import=FILE .'");
+std::string AdviceForWrittenFile(const std::string& id, const std::string& path,
+                                 const problems::Obstacles& found) {
+  const std::string advice = problems::AdviceUnless(
+      found,
+      "run $ with the project's file, and then 'mesos deploy --import=FILE .'",
+      problems::Remedy::kSaveWrittenFile, absl::StrCat(id, ":", path));
+  return "to keep that, " + (advice.empty() ? "first start its host" : advice);
 }
 
 }  // namespace quorate::marathon

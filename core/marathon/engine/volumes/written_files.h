@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/marathon/engine/context.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::volumes {
 class Answer;
@@ -65,8 +66,8 @@ class WrittenFiles {
 };
 
 // Says how to keep the change of `path` in the app `id`.
-std::string AdviceForWrittenFile(const std::string& id,
-                                 const std::string& path);
+std::string AdviceForWrittenFile(const std::string& id, const std::string& path,
+                                 const problems::Obstacles& found = {});
 
 }  // namespace quorate::marathon
 

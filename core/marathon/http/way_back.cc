@@ -1,0 +1,125 @@
+#include "core/marathon/http/way_back.h"
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <vector>
+
+#include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/engine/volumes/replicas.h"
+#include "core/problems/volumes.h"
+
+namespace quorate::marathon::handlers {
+namespace {
+
+// After this time, a restore that has failed is advised again.
+constexpr io::Duration kFailedRestoreMemory = std::chrono::hours(1);
+
+// `lost` is set if the volume is restored with all replicas of that service.
+void FindLastBackup(const Call& call, const std::string& volume,
+                    const VolumeSeries& series, const RunSpecPtr& lost,
+                    client::VolumeRecord& found) {
+  const BackupPlans& plans = call.engine.transfers().plans();
+  std::vector<std::string> keys = {volume};
+  if (lost) {
+    keys = plans.SourcesFor(*lost);
+    keys.push_back(ReplicasKey(lost->id));
+  } else if (IsNamedSeries(series.id)) {
+    std::ranges::copy(plans.BackedUpWith(volume), std::back_inserter(keys));
+  }
+  // The repository of a restored cluster may have backups that it cannot list.
+  found.no_backup = plans.Of(keys.front()).settings().repository().empty();
+  for (const std::string& key : keys) {
+    const auto& history = plans.HistoryOf(key, key == volume ? series.id : key);
+    if (history.backups().empty() ||
+        (!lost && key != volume &&
+         std::ranges::count(history.companions(), volume) == 0))
+      continue;
+    found.no_backup = false;
+    found.last_backup = *history.backups().rbegin();
+    if (key != volume) found.backup_of = key;
+    break;
+  }
+  if (lost) found.backup_of = lost->id;
+}
+
+void FindTransfersInTheWay(const Call& call, const VolumeSeries& series,
+                           const RunSpecPtr& lost,
+                           client::VolumeRecord& found) {
+  const Transfers& transfers = call.engine.transfers();
+  // A scheduled backup gives way to a restore, but to nothing else.
+  const bool restores = !found.no_backup && (lost || found.replica.empty());
+  if (const records::Transfer* other = transfers.UnfinishedOf(series.id);
+      other != nullptr && !(restores && other->scheduled()))
+    found.running_transfer_of = other->volume();
+  for (const auto& [number, each] : transfers.all()) {
+    if (each.kind() != each.RESTORE || each.has_new_name() ||
+        (each.series() != series.id && !(lost && each.service() == lost->id) &&
+         std::ranges::count(each.companions(), series.id) == 0))
+      continue;
+    const io::WallTime end(std::chrono::seconds(each.finished_at()));
+    // The advised command has --host_is_off, which the failed one may have
+    // lacked.
+    const bool has_failed =
+        each.state() == each.FAILED && !each.switched() &&
+        each.error() != Transfers::kCancelled &&
+        (each.host_is_off() ||
+         call.state().agents.IsRemoved(series.agent->id)) &&
+        std::chrono::abs(call.clock.WallNow() - end) < kFailedRestoreMemory;
+    found.failed_restore_of = has_failed ? each.volume() : "";
+  }
+}
+
+client::VolumeRecord FindWayBack(const Call& call, const std::string& volume,
+                                 const std::string& copy, RunSpecPtr service) {
+  const State& state = call.state();
+  client::VolumeRecord found;
+  const std::vector<VolumeSeries> all = SeriesOf(state, volume);
+  const auto series = std::ranges::find(all, copy, &VolumeSeries::copy);
+  if (series == all.end()) return found;
+  if (service) {
+    const int index = ReplicaOfVolume(*service, volume);
+    found.replica = ReplicaName(service->id, index);
+    found.all_replicas_lost = HasLostAllReplicas(state, *service);
+    found.needed_replica =
+        !CheckReplaceable(*state.FindWorkload(service->id), index).ok();
+    if (!found.all_replicas_lost) service = nullptr;
+  }
+  if (service || found.replica.empty())
+    FindLastBackup(call, volume, *series, service, found);
+  FindTransfersInTheWay(call, *series, service, found);
+  for (std::string* name : {&found.backup_of, &found.running_transfer_of,
+                            &found.failed_restore_of}) {
+    if (!name->empty() && !call.Reads(*name)) *name = volume;
+  }
+  return found;
+}
+
+}  // namespace
+
+void PutWayBack(const Call& call, const std::string& volume,
+                const std::string& copy, ObjectWriter& out) {
+  const client::VolumeRecord found =
+      FindWayBack(call, volume, copy, ReplicatedUserOf(call.state(), volume));
+  if (found.all_replicas_lost) out.Put("allReplicasLost", true);
+  if (found.no_backup) out.Put("noBackup", true);
+  if (found.needed_replica) out.Put("neededReplica", true);
+  out.PutIfSet("backupOf", found.backup_of);
+  out.PutIfSet("runningTransferOf", found.running_transfer_of);
+  out.PutIfSet("failedRestoreOf", found.failed_restore_of);
+  // It stands for 'mesos volume restore --lost', which takes no other host.
+  const auto named = call.state().volume_copies.find(copy);
+  if (named != call.state().volume_copies.end() &&
+      IsLostAgent(call.state(), *named->second.agent))
+    out.PutIfSet("lastBackup", found.last_backup);
+}
+
+std::string WayBackOfReplicas(const Call& call, const RunSpec& service) {
+  const VolumeCopy& copy = *CopiesOfReplicas(call.state(), service).front();
+  return "no replica is left, so start their hosts or, if those are off for "
+         "good, " +
+         problems::WayBack(FindWayBack(call, copy.name, copy.id,
+                                       call.catalog().FindSpec(service.id)));
+}
+
+}  // namespace quorate::marathon::handlers
