@@ -29,6 +29,12 @@ void Killer::Kill(const std::string& task_id, const std::string& agent_id,
   });
 }
 
+void Killer::Repeat(const std::string& task_id) {
+  const auto target = targets_.find(task_id);
+  if (target != targets_.end())
+    Send(target->first, target->second, kKillBackoff);
+}
+
 void Killer::OnSubscribed() {
   for (auto& [task_id, target] : targets_) Send(task_id, target, kKillBackoff);
 }

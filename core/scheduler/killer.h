@@ -24,6 +24,8 @@ class Killer {
             io::Duration delay = {});
   // Stops repeating the call, for a task that has ended or is unreachable.
   void Forget(const std::string& task_id) { targets_.erase(task_id); }
+  // Repeats the call now, if the task is being killed and its delay has passed.
+  void Repeat(const std::string& task_id);
   void OnSubscribed();
 
   size_t size() const { return targets_.size(); }

@@ -234,6 +234,9 @@ void Tracker::OnDisconnected() {
 void Tracker::OnStatus(const TaskStatus& status) {
   const std::string& task_id = status.task_id().value();
   if (!IsKillable(ConditionOf(status.state()))) killer_.Forget(task_id);
+  // Its host may just have returned, with the next attempt a minute away.
+  if (ConditionOf(status.state()) != Condition::kKilling)
+    killer_.Repeat(task_id);
   Instance* instance = context_.state.FindByTask(task_id);
   if (instance == nullptr) return OnUnknownTask(status);
   const auto task = std::ranges::find(instance->tasks, task_id, &Task::id);
@@ -249,8 +252,6 @@ void Tracker::OnUnknownTask(const TaskStatus& status) {
   const Condition condition = ConditionOf(status.state());
   if (IsKillable(condition) && !Mutated(Bug::kMarathonOrphansKept)) {
     LOG(INFO) << "killing task " << task_id << ": it belongs to no instance";
-    // Its host may just have returned, with the next attempt a minute away.
-    if (condition != Condition::kKilling) killer_.Forget(task_id);
     return killer_.Kill(task_id, status.agent_id().value());
   }
   const std::optional<TaskIdParts> parts = ParseTaskId(task_id);
