@@ -120,8 +120,11 @@ bool MayListenOnlyAlone(const Workload& workload, const PortDemand& demand,
          seen.health == InstanceObservation::kPassed &&
          seen.sockets == InstanceObservation::kListed &&
          !std::ranges::includes(seen.open, demand.awaited) &&
-         std::ranges::includes(LatestPortRecord(workload).open,
-                               demand.required);
+         // During a rollback, the latest record is that of the failed release.
+         std::ranges::any_of(
+             workload.service_record.ports, [&](const PortRecord& each) {
+               return std::ranges::includes(each.open, demand.required);
+             });
 }
 
 // Whether two instances each have all declared ports that the service opens.
