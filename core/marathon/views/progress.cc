@@ -277,6 +277,9 @@ void WriteSummary(const Engine& engine, const Workload& workload,
   out.PutIfSet("codes", all.Codes());
   if (spec && spec->instances > 0) out.PutIfSet("obstacle", own.obstacle);
   PutLastTaskFailure(workload, out);
+  if (workload.last_failure &&
+      engine.state().agents.IsSilent(workload.last_failure->agent_id))
+    out.Put("failureHostSilent", true);
 }
 
 void WriteProgress(const Engine& engine, const Deployment& deployment,

@@ -410,6 +410,23 @@ const walks = {
     await see(/copying: 1.* of 4/, card("Transfers"));
     await see("Overdue", row(markup));
     await page.unroute("**/v2/quorate/transfers");
+
+    // The other walks need the host, so only these answers say that it is lost.
+    const lost = { kind: "named", name: volume, host: "a", state: "unreachable" };
+    const backups = [{ volume, ids: ["20260101T000000Z-1"], everySeconds: 0 }];
+    const ofVolume = /v2\/quorate\/\w+\/shop\/rows/;
+    let sent;
+    await page.route(ofVolume, (route) => {
+      sent ??= route.request().postDataJSON();
+      return route.fulfill({ json: { volumes: [lost], transfers: [], backups } });
+    });
+    await main.getByRole("link", { name: volume }).first().click();
+    await press("Restore");
+    await dialog.getByLabel("a is switched off").check();
+    await press("Restore", dialog);
+    await dialog.waitFor({ state: "detached" });
+    assert.equal(sent.hostIsOff, true);
+    await page.unroute(ofVolume);
   },
 
   async logsUsageAndCanary({ master }) {

@@ -50,6 +50,7 @@ export interface Summary extends Counts {
   /** What is not served as the definition asks, in whole sentences. */
   warnings?: string[];
   lastTaskFailure?: Failure;
+  failureHostSilent?: boolean;
   /** The tasks whose hosts are silent. */
   suspectedTaskIds?: string[];
 }

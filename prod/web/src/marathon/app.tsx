@@ -121,7 +121,8 @@ function Warnings({ app: { warnings } }: { app: Summary }) {
   );
 }
 
-function LastFailure({ app: { id, lastTaskFailure: failure } }: { app: Summary }) {
+function LastFailure({ app }: { app: Summary }) {
+  const { id, lastTaskFailure: failure } = app;
   if (!failure) return null;
   return (
     <Card title="Last failure">
@@ -131,7 +132,7 @@ function LastFailure({ app: { id, lastTaskFailure: failure } }: { app: Summary }
           <span>
             <Time at={failure.timestamp} /> on {hostName(failure.host)}
           </span>
-          <a href={links.logs(id, failure.taskId)}>Open its output</a>
+          {!app.failureHostSilent && <a href={links.logs(id, failure.taskId)}>Open its output</a>}
           <a href={links.app(id, "events")}>Show earlier events</a>
         </div>
         <code>{failure.message}</code>

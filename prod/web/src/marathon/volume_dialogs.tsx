@@ -7,7 +7,7 @@ import { HttpError, open, Params, send, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { AgentRow } from "../master/api";
 import { ask } from "../ui/actions";
-import { Input, Select } from "../ui/fields";
+import { Checkbox, Input, Select } from "../ui/fields";
 import { RemotePage } from "../ui/table";
 import type { Backups, Volume } from "./volumes_page";
 
@@ -159,6 +159,14 @@ export function askToMove({ name, host, agentId }: Volume): void {
   });
 }
 
+/** A silent host may still write to the volume, so only the user can give it up. */
+function HostIsOff({ name }: { name: string }) {
+  const { data } = useLive<{ volumes: Volume[] }>(urlOf("volumes", name));
+  const lost = data?.volumes.find((each) => each.name === name && each.state === "unreachable");
+  if (!lost) return null;
+  return <Checkbox name="off" label={`${hostName(lost.host)} is switched off, and stays off`} />;
+}
+
 /** `source` names the backup or the copy for Marathon, and `label` for the user. */
 export function askToRestore(name: string, label: string, source: object): void {
   ask({
@@ -176,6 +184,7 @@ export function askToRestore(name: string, label: string, source: object): void 
           hint="With a name here, nothing is stopped or replaced."
           code
         />
+        <HostIsOff name={name} />
       </>
     ),
     verb: "Restore",
@@ -183,7 +192,8 @@ export function askToRestore(name: string, label: string, source: object): void 
     done: "Started the restore",
     run: (input) => {
       const other = input("as").trim();
-      return start(name, { ...source, as: other ? other.replace(/^\/?/, "/") : undefined });
+      const choice = other ? { as: other.replace(/^\/?/, "/") } : { hostIsOff: !!input("off") };
+      return start(name, { ...source, ...choice });
     },
   });
 }
