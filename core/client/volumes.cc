@@ -8,6 +8,7 @@ void VolumeRecord::Read(const Field& in) {
   in.Optional("lastBackup", last_backup);
   in.Optional("backupOf", backup_of);
   in.Optional("noBackup", no_backup);
+  in.Optional("severalBackups", several_backups);
   in.Optional("neededReplica", needed_replica);
   in.Optional("runningTransferOf", running_transfer_of);
   in.Optional("failedRestoreOf", failed_restore_of);

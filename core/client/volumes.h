@@ -45,9 +45,10 @@ struct VolumeRecord {
   bool all_replicas_lost = false;
   std::string last_backup;
 
-  // These are set if its host is silent. Marathon 3.3 and earlier lack them.
+  // These decide the advice for it. Marathon 3.3 and earlier lack them.
   std::string backup_of;  // The name by which a restore finds `last_backup`.
   bool no_backup = false;
+  bool several_backups = false;  // Each replica has its own latest one.
   bool needed_replica = false;
   // The volume, which may be a companion, that lists such a transfer.
   std::string running_transfer_of;

@@ -193,11 +193,12 @@ constexpr bool CanWork(Remedy remedy, const Obstacles& found) {
     case kGatherVolumes:
     case kPurgeDeletedVolume:
     case kReturnToCopy:
-    case kSalvageCopy:
     case kSaveFiles:
     case kSaveWrittenFile:
     case kShowOutput:
       return !found.silent_host;
+    case kSalvageCopy:
+      return !found.silent_host && !found.transfer_runs;
     case kReactivateHost:
       return !found.silent_host && !found.active_host;
     case kRestoreLostVolume:

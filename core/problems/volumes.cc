@@ -28,6 +28,11 @@ std::string AdviceToRestore(const client::VolumeRecord& volume,
     subject = volume.kind == "named"
                   ? volume.name
                   : volume.app_id + " --instance=" + volume.instance_id;
+  if (volume.several_backups)
+    return AdviceUnless(found,
+                        "run $, which gives each replica its own backup, or "
+                        "name the --backup=ID that all should get",
+                        Remedy::kRestoreLostVolume, subject + " --all");
   std::string one =
       AdviceUnless(found, "run $", Remedy::kRestoreLostVolume, subject);
   if (one.empty() || volume.last_backup.empty()) return one;
@@ -40,24 +45,19 @@ std::string AdviceToRestore(const client::VolumeRecord& volume,
       volume.last_backup, " or a later one");
 }
 
-// Destroying the data is named only after an operator has given up its host.
-std::string AdviceWithoutBackup(const client::VolumeRecord& volume,
-                                const Obstacles& found) {
+// A deletion is named only after an operator has given up the host.
+std::string AdviceToBeginEmpty(const client::VolumeRecord& volume,
+                               const Obstacles& found) {
   if (volume.all_replicas_lost)
-    return AdviceUnless(
-        found,
-        "run $ to begin empty; no replica is left, and no backup is known",
-        Remedy::kReplaceLastReplica, volume.replica);
-  std::string text =
-      "restore it with --repository if you have a backup, since none is known";
+    return AdviceUnless(found, "; no replica is left, and $ begins empty",
+                        Remedy::kReplaceLastReplica, volume.replica);
   if (volume.agent_gone)
-    return text + AdviceUnless(found, "; $ begins empty",
-                               Remedy::kDestroyInstanceData, volume.app_id,
-                               volume.instance_id);
+    return AdviceUnless(found, "; $ begins empty", Remedy::kDestroyInstanceData,
+                        volume.app_id, volume.instance_id);
   if (volume.host_removed)
-    return text + AdviceUnless(found, "; $ begins empty", Remedy::kGiveUpVolume,
-                               volume.name);
-  return text;
+    return AdviceUnless(found, "; $ begins empty", Remedy::kGiveUpVolume,
+                        volume.name);
+  return "";
 }
 
 }  // namespace
@@ -79,11 +79,19 @@ std::string WayBack(const client::VolumeRecord& volume) {
   if (found.transfer_runs)
     return "await or cancel the transfer in " +
            Advice(Remedy::kListTransfers, volume.running_transfer_of);
-  if (has_others) return "replace it once the other replicas work without it";
-  if (found.no_backup) return AdviceWithoutBackup(volume, found);
+  if (has_others)
+    return "repair the other replicas or let one take over, and then replace "
+           "it; until then, that needs --force";
+  if (found.no_backup)
+    return "restore it with --repository if you have a backup, since none of "
+           "its own is known" +
+           AdviceToBeginEmpty(volume, found);
   return absl::StrCat("remove the cause of its failed restore, which ",
                       Advice(Remedy::kListTransfers, volume.failed_restore_of),
-                      " shows, and then repeat that");
+                      " shows, and then restore it",
+                      volume.kind == "named" && volume.last_backup.empty()
+                          ? AdviceToBeginEmpty(volume, found)
+                          : "");
 }
 
 std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
@@ -107,27 +115,31 @@ std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
     found.reporter = DiskReporter(volume);
     return found;
   };
-  const Obstacles of_host = {.silent_host = volume.host_silent};
+  const Obstacles obstacles = {
+      .silent_host = volume.host_silent,
+      .transfer_runs = !volume.running_transfer_of.empty()};
   if (volume.later_writes) {
-    return problem(
-        "volume_diverged",
-        absl::StrCat("a copy of ", id, " on ", volume.host,
-                     " may have writes that the volume lacks"),
-        absl::StrCat(
-            volume.host_silent ? "only that host has them" : "",
-            AdviceUnless(of_host, "$ gets them", Remedy::kSalvageCopy, id,
-                         copy),
-            ", and ",
-            Advice(named ? Remedy::kDestroyCopy : Remedy::kDestroyInstanceData,
-                   id, copy),
-            " gives them up"));
+    std::string salvage =
+        AdviceUnless(obstacles, "$ gets them", Remedy::kSalvageCopy, id, copy);
+    if (salvage.empty())
+      salvage = volume.host_silent
+                    ? "only that host has them"
+                    : "they can be saved after the running transfer";
+    return problem("volume_diverged",
+                   absl::StrCat("a copy of ", id, " on ", volume.host,
+                                " may have writes that the volume lacks"),
+                   absl::StrCat(salvage, ", and ",
+                                Advice(named ? Remedy::kDestroyCopy
+                                             : Remedy::kDestroyInstanceData,
+                                       id, copy),
+                                " gives them up"));
   }
   if (volume.state == "deleted") {
     if (volume.fills_disk_percent == 0 || volume.host_silent)
       return std::nullopt;
     // Without --copy, a new volume of that name would be destroyed too.
     return filling("the deleted volume ",
-                   AdviceUnless(of_host, "$ frees that",
+                   AdviceUnless(obstacles, "$ frees that",
                                 Remedy::kPurgeDeletedVolume, id, copy));
   }
   const bool is_needed = named

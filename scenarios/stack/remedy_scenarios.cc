@@ -475,6 +475,18 @@ SCENARIO(Remedies, EachEndsTheStateThatAdvisesIt) {
   if (!world.failure()) user.RequireAllRemedies();
 }
 
+SCENARIO(Remedies, TheBackupOfAServiceRestoresItsOnlyReplica) {
+  AdvisedUser u(world);
+  u.Does(u.Writes("f",
+                  "{services: {db: {$I, volumes: ['x:/x']}}, volumes: {x: "
+                  "{name: 'f_x-{{.Task.Slot}}'}}}"));
+  u.Does("volume backup /f --repository=s3:b --password_file=/key");
+  u.Does("drain --mark_gone --leave_volumes --now " + u.HostOf("/f/db").ip());
+  world.RunFor(30s);
+  u.IsNotTold("f/db", "volume delete");
+  u.Follows(Remedy::kRestoreLostVolume, u.Sees("status"));
+}
+
 SCENARIO(Remedies, TheFlagsThatMessagesNameHelp) {
   AdvisedUser u(world);
   const std::string deploy =

@@ -219,7 +219,7 @@ SCENARIO(Replicas, OneCommandReplacesALostMember) {
   if (world.NewRandom(kScenarioStream)->Below(2) == 0) {
     world.RunFor(2min);
     EXPECT_NOW(
-        Says(db.Run("replicas ledger/db"), "mesos replace /ledger/db-2"));
+        Says(db.Run("replicas ledger/db"), "mesos volume show /ledger/db-2"));
     const Exit status = db.Run("status");
     EXPECT_NOW(Says(status, "mesos replace /ledger/db-2") &&
                !Says(status, "--backup"));
@@ -463,7 +463,8 @@ SCENARIO(Replicas, NobodyIsToldToStartAHostThatWasRemoved) {
       absl::StrCat("drain ", list["volumes"][size_t{0}]["agentId"].AsString(),
                    " --mark_gone --leave_volumes --now")));
   world.RunFor(1min);
-  for (const char* command : {"status", "replicas ledger/db"}) {
+  EXPECT_NOW(!Says(db.Run("replicas ledger/db"), "start it"));
+  for (const char* command : {"status", "volume show /ledger/db-2"}) {
     const Exit exit = db.Run(command);
     EXPECT_NOW(Says(exit, "is not in the cluster"));
     EXPECT_NOW(Says(exit, "mesos replace /ledger/db-2"));

@@ -513,7 +513,8 @@ void RunJob(Session& session) {
       ObstaclesOfAgent(
           session, run.attempts.empty() ? "" : run.attempts.back().agent_id),
       "$ shows its output", problems::Remedy::kShowOutput, job.FullName());
-  if (!advice.empty()) session.Note(advice);
+  session.Note(advice.empty() ? "a host that does not answer has its output"
+                              : advice);
   session.Exit(Session::kFailed);
 }
 

@@ -120,8 +120,8 @@ Part AgentsPart(const State& state, const client::MasterMetrics& metrics,
     part.health = Health::kDegraded;
     part.details.push_back(
         "start the unreachable agents, or retire them with 'mesos drain ID "
-        "--mark_gone --now'; the master's /registrar(1)/registry has their "
-        "ids");
+        "--mark_gone --now' after restoring any volumes that they have; the "
+        "master's /registrar(1)/registry has their ids");
   }
   if (const double silent = metrics.suspected_agents) {
     part.health = Health::kDegraded;

@@ -189,13 +189,13 @@ void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
   const RunSpecPtr app = ReplicatedUserOf(call.state(), copy.name);
   if (app && call.Reads(app->id))
     out.Put("replica", ReplicaName(app->id, ReplicaOfVolume(*app, copy.name)));
+  const AgentTable& agents = call.state().agents;
   if (copy.goal == VolumeCopy::Goal::kCurrent &&
-      call.state().agents.IsSilent(copy.agent->id)) {
-    if (IsLostAgent(call.state(), *copy.agent) &&
-        call.state().agents.IsRemoved(copy.agent->id))
-      out.Put("hostRemoved", true);
+      IsLostAgent(call.state(), *copy.agent) &&
+      agents.IsRemoved(copy.agent->id))
+    out.Put("hostRemoved", true);
+  if (copy.has_later_writes || agents.IsSilent(copy.agent->id))
     PutWayBack(call, copy.name, copy.id, out);
-  }
   out.Put("createdAt", copy.created_at);
   out.PutIfSet("expiresAt",
                copy.deleted_at && !copy.has_later_writes

@@ -102,7 +102,11 @@ absl::StatusOr<std::vector<std::string>> VolumesToReplace(const Call& call) {
   });
   for (const std::string& name : names) {
     RETURN_IF_ERROR(call.caller.Check(rights::Right::kAdminister, name));
-    if (call.engine.transfers().UnfinishedOf(name)) {
+    // A scheduled backup cannot end on a silent host, and soon begins again.
+    const records::Transfer* other = call.engine.transfers().UnfinishedOf(name);
+    const VolumeCopy* copy = call.state().FindVolume(name);
+    if (other != nullptr && !(other->scheduled() && copy != nullptr &&
+                              call.state().agents.IsSilent(copy->agent->id))) {
       return absl::FailedPreconditionError(
           absl::StrCat(name,
                        " is being moved, backed up or restored; wait, or "
@@ -134,8 +138,11 @@ http::Response ReplaceReplica(const Call& call) {
   const auto names = VolumesToReplace(call);
   if (!names.ok()) return ErrorResponse(names.status());
   if (!call.query.Flag("dryRun")) {
-    for (const std::string& name : *names)
+    for (const std::string& name : *names) {
+      if (const auto* backup = call.engine.transfers().UnfinishedOf(name))
+        call.engine.transfers().Cancel(*backup);
       call.engine.named_volumes().Delete(name);
+    }
     // Damaged data may have had the app delayed or suspended. This fails only
     // if no launch waits.
     call.engine.ResetDelay(call.id).IgnoreError();

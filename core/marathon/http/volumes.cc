@@ -73,7 +73,8 @@ http::Response VolumeList(const Call& call, const ReservationList& owners,
     } else {
       out.PutIfSet("expiresAt", owner->expires_at);
     }
-    if (call.state().agents.IsSilent(owner->agent->id))
+    if (owner->has_later_writes ||
+        call.state().agents.IsSilent(owner->agent->id))
       PutWayBack(call, owner->spec_id, owner->id, out);
     PutVolumeUsage(call, *owner->agent,
                    VolumeId(owner->id, *volume, owner->volume_ids.get()), out);

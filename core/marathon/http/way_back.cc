@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <iterator>
+#include <functional>
 #include <vector>
 
 #include "core/marathon/engine/transfers/transfers.h"
@@ -23,18 +23,23 @@ void FindLastBackup(const Call& call, const std::string& volume,
   std::vector<std::string> keys = {volume};
   if (lost) {
     keys = plans.SourcesFor(*lost);
+    found.several_backups =
+        std::ranges::count_if(keys, std::not_fn(IsReplicasKey)) > 1 &&
+        !IsReplicasKey(keys.front());
     keys.push_back(ReplicasKey(lost->id));
   } else if (IsNamedSeries(series.id)) {
-    std::ranges::copy(plans.BackedUpWith(volume), std::back_inserter(keys));
+    for (const auto& [key, plan] : plans.all()) {
+      if (!IsReplicasKey(key) &&
+          std::ranges::count(plans.HistoryOf(key, key).companions(), volume) >
+              0)
+        keys.push_back(key);
+    }
   }
   // The repository of a restored cluster may have backups that it cannot list.
   found.no_backup = plans.Of(keys.front()).settings().repository().empty();
   for (const std::string& key : keys) {
     const auto& history = plans.HistoryOf(key, key == volume ? series.id : key);
-    if (history.backups().empty() ||
-        (!lost && key != volume &&
-         std::ranges::count(history.companions(), volume) == 0))
-      continue;
+    if (history.backups().empty()) continue;
     found.no_backup = false;
     found.last_backup = *history.backups().rbegin();
     if (key != volume) found.backup_of = key;
@@ -43,17 +48,12 @@ void FindLastBackup(const Call& call, const std::string& volume,
   if (lost) found.backup_of = lost->id;
 }
 
-void FindTransfersInTheWay(const Call& call, const VolumeSeries& series,
-                           const RunSpecPtr& lost,
-                           client::VolumeRecord& found) {
+void FindFailedRestore(const Call& call, const VolumeSeries& series,
+                       const RunSpecPtr& lost, client::VolumeRecord& found) {
   const Transfers& transfers = call.engine.transfers();
-  // A scheduled backup gives way to a restore, but to nothing else.
-  const bool restores = !found.no_backup && (lost || found.replica.empty());
-  if (const records::Transfer* other = transfers.UnfinishedOf(series.id);
-      other != nullptr && !(restores && other->scheduled()))
-    found.running_transfer_of = other->volume();
   for (const auto& [number, each] : transfers.all()) {
     if (each.kind() != each.RESTORE || each.has_new_name() ||
+        !each.requested_to().empty() ||
         (each.series() != series.id && !(lost && each.service() == lost->id) &&
          std::ranges::count(each.companions(), series.id) == 0))
       continue;
@@ -70,12 +70,33 @@ void FindTransfersInTheWay(const Call& call, const VolumeSeries& series,
   }
 }
 
+// The backups of a replica belong to its service, also while that is stopped or
+// has no other replica.
+RunSpecPtr ServiceLeftWithoutData(const State& state,
+                                  const std::string& volume) {
+  for (const auto& [id, spec] : state.catalog.specs()) {
+    const int index =
+        HasSeparateReplicas(*spec) ? ReplicaOfVolume(*spec, volume) : 0;
+    if ((index == 1 && spec->instances == 1) ||
+        (index > 0 && HasLostAllReplicas(state, *spec)))
+      return spec;
+  }
+  return nullptr;
+}
+
 client::VolumeRecord FindWayBack(const Call& call, const std::string& volume,
                                  const std::string& copy, RunSpecPtr service) {
   const State& state = call.state();
   client::VolumeRecord found;
   const std::vector<VolumeSeries> all = SeriesOf(state, volume);
   const auto series = std::ranges::find(all, copy, &VolumeSeries::copy);
+  const records::Transfer* other = call.engine.transfers().UnfinishedOf(
+      series == all.end() ? FindKeptCopy(state, volume, copy).series
+                          : series->id);
+  // A scheduled backup gives way.
+  if (other != nullptr && !other->scheduled())
+    found.running_transfer_of =
+        call.Reads(other->volume()) ? other->volume() : volume;
   if (series == all.end()) return found;
   if (service) {
     const int index = ReplicaOfVolume(*service, volume);
@@ -84,12 +105,13 @@ client::VolumeRecord FindWayBack(const Call& call, const std::string& volume,
     found.needed_replica =
         !CheckReplaceable(*state.FindWorkload(service->id), index).ok();
     if (!found.all_replicas_lost) service = nullptr;
+  } else {
+    service = ServiceLeftWithoutData(state, volume);
   }
   if (service || found.replica.empty())
     FindLastBackup(call, volume, *series, service, found);
-  FindTransfersInTheWay(call, *series, service, found);
-  for (std::string* name : {&found.backup_of, &found.running_transfer_of,
-                            &found.failed_restore_of}) {
+  FindFailedRestore(call, *series, service, found);
+  for (std::string* name : {&found.backup_of, &found.failed_restore_of}) {
     if (!name->empty() && !call.Reads(*name)) *name = volume;
   }
   return found;
@@ -103,6 +125,7 @@ void PutWayBack(const Call& call, const std::string& volume,
       FindWayBack(call, volume, copy, ReplicatedUserOf(call.state(), volume));
   if (found.all_replicas_lost) out.Put("allReplicasLost", true);
   if (found.no_backup) out.Put("noBackup", true);
+  if (found.several_backups) out.Put("severalBackups", true);
   if (found.needed_replica) out.Put("neededReplica", true);
   out.PutIfSet("backupOf", found.backup_of);
   out.PutIfSet("runningTransferOf", found.running_transfer_of);

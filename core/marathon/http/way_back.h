@@ -1,4 +1,4 @@
-// What decides the advice for a volume whose host is silent.
+// What decides the advice for a volume on a silent host, or a diverged copy.
 
 #ifndef QUORATE_CORE_MARATHON_HTTP_WAY_BACK_H_
 #define QUORATE_CORE_MARATHON_HTTP_WAY_BACK_H_

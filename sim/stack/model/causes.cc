@@ -167,7 +167,7 @@ Cause CauseOf(const Exit& exit) {
       return {any_of | If(has_repeated, kFault), !has_repeated};
   }
   // These commands state the cause before their last line.
-  const bool is_earlier = exit.message.ends_with("shows its output") ||
+  const bool is_earlier = exit.message.ends_with(" its output") ||
                           absl::StrContains(exit.command, "restore --");
   const std::string text = exit.message + (is_earlier ? exit.output : "");
   for (const auto& [words, any_of] : kFailures) {

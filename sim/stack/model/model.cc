@@ -180,6 +180,10 @@ Exit Model::Run(const std::string& line, Facts facts,
     checks.Always("a refusal asks for no flag that was given",
                   !absl::StrContains(exit.message, "add --force"), exit.command,
                   ": ", exit.message);
+  if (was_refused)
+    checks.Always("a refusal does not advise its own command",
+                  !absl::StrContains(exit.message, "'mesos " + line + "'"),
+                  exit.message);
   if (!is_authorized_)
     checks.Always("a user without rights is refused", !exit.status.ok(),
                   exit.command, ": ", exit.output);

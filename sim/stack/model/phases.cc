@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/json/copy.h"
 #include "core/master/state/cluster.h"
+#include "sim/stack/model/advice.h"
 #include "sim/stack/model/reports.h"
 #include "sim/stack/model/shown_state.h"
 #include "sim/stack/model/steps.h"
@@ -364,6 +365,7 @@ void Checkpoint(Model& m) {
 
 void Audit(Model& m, bool is_last) {
   if (m.checks.is_calm()) CheckProblems(m);
+  if (m.checks.is_calm() && m.Knob("steps-advice") != 0) FollowAdvice(m);
   Checkpoint(m);
   m.Note("the audit begins");
   CheckProblems(m);

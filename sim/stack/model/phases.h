@@ -2,10 +2,9 @@
 //
 // 1. Faults. From the first one on, only safety is judged.
 // 2. Frozen faults. One fault stays, and all others heal. Whatever does not
-// need
-//    the lost party must then work, and the next steps must succeed.
-// 3. The audit. Everything heals, each leader restarts, and the user redeems
-//    what was promised.
+//    need the lost party must then work, and the next steps must succeed.
+// 3. The audit. The user follows the advice that is shown. Then everything
+//    heals, each leader restarts, and the user redeems what was promised.
 
 #ifndef QUORATE_SIM_STACK_MODEL_PHASES_H_
 #define QUORATE_SIM_STACK_MODEL_PHASES_H_

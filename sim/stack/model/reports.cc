@@ -52,7 +52,7 @@ bool IsKept(const json::Value& old, const json::Value::Array& events) {
 using ListedProblems = std::map<std::string, json::Value>;  // By id.
 
 ListedProblems ListProblems(Model& m) {
-  const json::Value list = m.AskMaster("/ui/problems?fresh=true");
+  const json::Value list = m.AskMaster("/ui/problems?fresh=true&notices=true");
   ListedProblems all;
   if (!list.is_object() || !list["unknown"].items().empty())
     all["unknown"] = list["unknown"];

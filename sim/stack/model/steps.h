@@ -54,6 +54,7 @@ void RedeemData(Model& m);
 void RedeemVersion(Model& m);
 // The volume may return to its latest backup, on another host.
 void PermitRestoreOfLost(Model& m, Volume& volume);
+void ReplaceReplica(Model& m, Volume& volume, bool forces);
 void CheckFileSecrets(Model& m);
 void CheckKeptBackups(Model& m);
 void CheckEntries(Model& m);

@@ -617,59 +617,61 @@ bool RestartReplica(Model& m) {
   return true;
 }
 
-bool ReplaceReplica(Model& m) {
+bool ReplaceAnyReplica(Model& m) {
   Volume* const volume =
       m.AnyVolume([](const Volume& each) { return each.replica > 0; });
   if (volume == nullptr) return false;
-  const Volume before = *volume;
-  const io::Instant began = m.now();
-  const bool forces = m.Chance(30);
-  const Instances::List live = m.programs.Live(volume->app);
-  const bool is_last = std::ranges::none_of(live, [&](const Instance* each) {
-    return each != volume->writer && m.programs.Of(*each).works();
-  });
-  const bool has_primary = m.ProjectOf(volume->app)
-                               .releases.at(volume->writer->revision)
-                               .has_primary;
-  // Marathon has had the time to learn that.
-  const bool is_long_last =
-      !volume->writer->ended && m.stack.instances.last_change() < began - 25s &&
-      std::ranges::all_of(
-          live,
-          [&](const Instance* each) {
-            return each == volume->writer ||
-                   (FailsCheck(m.programs.Of(*each).defect) &&
-                    m.programs.Of(*each).since < began - 25s);
-          });
-  const Facts facts =
-      FactsOf(m, *volume) | If(is_last || has_primary, kLosesData) |
-      If(volume->writer->ended || m.ProjectOf(volume->app).open_commands > 0,
-         kMissing);
-  if (m.is_authorized()) {
-    m.Disturb(volume->app);
-    volume->requested.insert(0);
-    volume->may_be_given_up = volume->may_be_missing = true;
-  }
-  const size_t findings = volume->found.size();
-  if (!CompletesOn(m, *volume, before,
-                   "replace " + volume->name + (forces ? " --force" : ""),
-                   facts)) {
-    if (m.was_refused) return true;
-    // The old process runs until its connections have ended.
-    m.ProjectOf(volume->app).halfway.insert(NameOf(volume->app));
-    m.Obstruct(0, [&m, old = before.writer] {
-      m.stack.world.RunUntil([&] { return old->ended.has_value(); }, 90s);
-    });
-    return true;
-  }
-  m.checks.Always("a replaced replica starts empty",
-                  HasFound(*volume, findings, {0}), volume->name);
-  m.checks.WhenCalm("only --force replaces the last replica", began - 25s,
-                    forces || !is_long_last, volume->name);
+  ReplaceReplica(m, *volume, /*forces=*/m.Chance(30));
   return true;
 }
 
 }  // namespace
+
+void ReplaceReplica(Model& m, Volume& volume, bool forces) {
+  const Volume before = volume;
+  const io::Instant began = m.now();
+  const Instances::List live = m.programs.Live(volume.app);
+  const bool is_last = std::ranges::none_of(live, [&](const Instance* each) {
+    return each != volume.writer && m.programs.Of(*each).works();
+  });
+  const bool has_primary =
+      m.ProjectOf(volume.app).releases.at(volume.writer->revision).has_primary;
+  // Marathon has had the time to learn that.
+  const bool is_long_last =
+      !volume.writer->ended && m.stack.instances.last_change() < began - 25s &&
+      std::ranges::all_of(
+          live,
+          [&](const Instance* each) {
+            return each == volume.writer ||
+                   (FailsCheck(m.programs.Of(*each).defect) &&
+                    m.programs.Of(*each).since < began - 25s);
+          });
+  const Facts facts =
+      FactsOf(m, volume) | If(is_last || has_primary, kLosesData) |
+      If(volume.writer->ended || m.ProjectOf(volume.app).open_commands > 0,
+         kMissing);
+  if (m.is_authorized()) {
+    m.Disturb(volume.app);
+    volume.requested.insert(0);
+    volume.may_be_given_up = volume.may_be_missing = true;
+  }
+  const size_t findings = volume.found.size();
+  if (!CompletesOn(m, volume, before,
+                   "replace " + volume.name + (forces ? " --force" : ""),
+                   facts)) {
+    if (m.was_refused) return;
+    // The old process runs until its connections have ended.
+    m.ProjectOf(volume.app).halfway.insert(NameOf(volume.app));
+    m.Obstruct(0, [&m, old = before.writer] {
+      m.stack.world.RunUntil([&] { return old->ended.has_value(); }, 90s);
+    });
+    return;
+  }
+  m.checks.Always("a replaced replica starts empty",
+                  HasFound(volume, findings, {0}), volume.name);
+  m.checks.WhenCalm("only --force replaces the last replica", began - 25s,
+                    forces || !is_long_last, volume.name);
+}
 
 void PermitRestoreOfLost(Model& m, Volume& volume) {
   m.Disturb(volume.app);
@@ -729,7 +731,7 @@ std::vector<Step> VolumeSteps() {
           {"step-move", 3, Move},
           {"step-cancel-transfer", 6, CancelTransfer},
           {"step-restart-replica", 3, RestartReplica},
-          {"step-replace", 2, ReplaceReplica},
+          {"step-replace", 2, ReplaceAnyReplica},
           {"step-back-up-project", 5, BackUpProject},
           {"step-restore-service", 4, RestoreService},
           {"step-restore-project", 2, RestoreProject},

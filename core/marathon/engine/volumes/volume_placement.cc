@@ -114,7 +114,7 @@ void TieSidecar(const Catalog& catalog, const RunSpecPtr& spec,
     users[name].push_back(spec);
 }
 
-// Only the list of volumes knows whether a restore can work.
+// Only the list of volumes knows whether a restore or a replacement can work.
 std::string AdviceForSilentHost(const State& state, const RunSpec& spec,
                                 int index, const VolumeCopy& copy) {
   if (HasLostAllReplicas(state, spec)) {
@@ -126,17 +126,8 @@ std::string AdviceForSilentHost(const State& state, const RunSpec& spec,
     return "no replica's host is in the cluster, so see " +
            problems::Advice(problems::Remedy::kShowVolume, spec.id);
   }
-  std::string advice;
-  if (index > 0)
-    advice = problems::AdviceUnless(
-        {.needed_replica =
-             !CheckReplaceable(*state.FindWorkload(spec.id), index).ok(),
-         .transfer_runs = !copy.hold.empty()},
-        "run $", problems::Remedy::kReplaceReplica,
-        ReplicaName(spec.id, index));
-  if (advice.empty())
-    advice =
-        "see " + problems::Advice(problems::Remedy::kShowVolume, copy.name);
+  const std::string advice =
+      "see " + problems::Advice(problems::Remedy::kShowVolume, copy.name);
   const bool is_lost = IsLostAgent(state, *copy.agent);
   if (is_lost && state.agents.IsRemoved(copy.agent->id))
     return "that host is not in the cluster, so " + advice;
@@ -218,6 +209,9 @@ std::string VolumeWaitReason(const State& state, const Workload& workload) {
     const VolumeCopy* copy = state.FindVolume(name);
     if (first == nullptr) first = copy;
     if (copy == nullptr || copy->agent->id == first->agent->id) continue;
+    // No move can leave or reach a silent host.
+    if (!copy->report) first = copy;
+    if (!first->report) break;
     return absl::StrCat("the volume ", first->name, " is on ",
                         first->agent->name(), ", but ", name, " is on ",
                         copy->agent->name(),
