@@ -141,6 +141,7 @@ constexpr Wording kFailures[] = {
     {"but its canaries are healthy", kDefect},
     {"Make sure that the host is off", kNeedsLost},
     {"makes no progress", kNoRepository | kNeedsLost},
+    {"has superseded it", kNewCommit},
 };
 
 }  // namespace
@@ -150,7 +151,7 @@ std::string NamesOf(Facts facts) {
       "fault",         "deploying",  "transfer",  "defect",    "not-running",
       "needs-lost",    "drained",    "no-room",   "no-secret", "no-registry",
       "no-repository", "apart",      "no-rights", "missing",   "exists",
-      "no-version",    "loses-data", "in-use",    "mistake"};
+      "no-version",    "loses-data", "in-use",    "mistake",   "new-commit"};
   std::string names;
   for (size_t i = 0; i < std::size(kNames); ++i) {
     if ((facts >> i & 1) != 0)

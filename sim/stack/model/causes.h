@@ -33,7 +33,8 @@ enum Fact : Facts {
   kNoVersion = 1 << 15,
   kLosesData = 1 << 16,
   kInUse = 1 << 17,
-  kMistake = 1 << 18,  // Its input is wrong on purpose.
+  kMistake = 1 << 18,    // Its input is wrong on purpose.
+  kNewCommit = 1 << 19,  // The cluster has not fetched it yet.
 };
 constexpr Facts If(bool holds, Facts facts) { return holds ? facts : 0; }
 std::string NamesOf(Facts facts);

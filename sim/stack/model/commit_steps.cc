@@ -99,7 +99,8 @@ bool RollCommitBack(Model& m) {
   const bool is_head = before.commit == news.git.head();
   news.may_be_overruled = true;
   const Exit exit =
-      m.Run("rollback news", FactsOfAll(m) | kNoVersion | kMissing | kDefect);
+      m.Run("rollback news", FactsOfAll(m) | kNoVersion | kMissing | kDefect |
+                                 If(!is_head, kNewCommit));
   const bool goes_back = absl::StrContains(exit.output, "return to version");
   if (is_head && !before.operation.empty() && !before.is_submitted &&
       news.git.commits.back().build_time > 60min)
