@@ -61,10 +61,12 @@ void SetFloatingAddress(Session& session, const std::string& ip) {
 void ForgetBalancer(Session& session,
                     const client::Answer<client::BalancerList>& list,
                     const std::string& name) {
-  const bool is_name_server = std::ranges::any_of(
-      list.source["nameServers"].items(),
-      [&](const json::Value& each) { return each.AsString() == name; });
-  if (!is_name_server &&
+  const auto is_in = [&](const char* key) {
+    return std::ranges::any_of(
+        list.source[key].items(),
+        [&](const json::Value& each) { return each.AsString() == name; });
+  };
+  if (!is_in("nameServers") && !is_in("awaited") &&
       std::ranges::count(list.balancers, name, &client::Balancer::name) == 0) {
     session.Fail(absl::StrCat("Marathon lists no load balancer '",
                               Printable(name), "'; see 'mesos balancer'"));

@@ -240,6 +240,7 @@ http::Response ListBalancers(const Call& call) {
     for (const BalancerReports::Balancer& each : call.name_servers.List())
       name_servers.push_back(each.name);
     out.PutIfSet("nameServers", name_servers);
+    out.PutIfSet("awaited", call.balancers.Awaited());
   });
 }
 
