@@ -210,53 +210,11 @@ constexpr bool CanWork(Remedy remedy, const Obstacles& found) {
       return !found.transfer_runs;
     case kCancelOperation:
       return !found.too_late;
-
-    // These only read from the server that has advised them.
-    case kExplainApp:
-    case kFollowOperation:
-    case kListEndedTasks:
-    case kListVersions:
-    case kShowBuildLog:
-    case kShowReplicas:
-    case kShowVolume:
-    case kUseProfile:
-    case kListTransfers:
-    // These need only the state that they end, and only that advises them.
-    case kCancelTransfer:
-    case kChangeSetting:
-    case kCreateExternalVolume:
-    case kDeleteGroup:
-    case kDestroyCopy:
-    case kDestroyInstanceData:
-    case kDestroyKeptData:
-    case kEndSchedule:
-    case kFinishRollback:
-    case kForgetBalancer:
-    case kGiveUpAgent:
-    case kGrantToTeam:
-    case kImportFirst:
-    case kPromoteCanaries:
-    case kRebalance:
-    case kRemoveDeadHost:
-    case kRemoveHost:
-    case kRerunOneShot:
-    case kReturnToEarlierSecret:
-    case kRevokeToken:
-    case kRollBack:
-    case kRunService:
-    case kScaleStoppedService:
-    case kSetMember:
-    case kSetMissingSecret:
-    case kStartProject:
-    case kStopOtherWriter:
-    case kUndeleteApp:
-    case kUndeleteInstance:
-    case kUndeleteSecret:
-    case kUndeleteVolume:
-    case kCount:
-      break;
+    // The others only read from the server that has advised them, or need only
+    // the state that they end.
+    default:
+      return true;
   }
-  return true;
 }
 
 // `clause` with the command in the place of "$", or "" if that cannot work.

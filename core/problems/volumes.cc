@@ -45,6 +45,15 @@ std::string AdviceToRestore(const client::VolumeRecord& volume,
       volume.last_backup, " or a later one");
 }
 
+std::string AdviceToSalvage(const Obstacles& found, const std::string& id,
+                            const std::string& copy) {
+  std::string advice =
+      AdviceUnless(found, "$ gets them", Remedy::kSalvageCopy, id, copy);
+  if (!advice.empty()) return advice;
+  return found.silent_host ? "only that host has them"
+                           : "they can be saved after the running transfer";
+}
+
 // A deletion is named only after an operator has given up the host.
 std::string AdviceToBeginEmpty(const client::VolumeRecord& volume,
                                const Obstacles& found) {
@@ -119,16 +128,10 @@ std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
       .silent_host = volume.host_silent,
       .transfer_runs = !volume.running_transfer_of.empty()};
   if (volume.later_writes) {
-    std::string salvage =
-        AdviceUnless(obstacles, "$ gets them", Remedy::kSalvageCopy, id, copy);
-    if (salvage.empty())
-      salvage = volume.host_silent
-                    ? "only that host has them"
-                    : "they can be saved after the running transfer";
     return problem("volume_diverged",
                    absl::StrCat("a copy of ", id, " on ", volume.host,
                                 " may have writes that the volume lacks"),
-                   absl::StrCat(salvage, ", and ",
+                   absl::StrCat(AdviceToSalvage(obstacles, id, copy), ", and ",
                                 Advice(named ? Remedy::kDestroyCopy
                                              : Remedy::kDestroyInstanceData,
                                        id, copy),
