@@ -2,6 +2,7 @@
 # Runs at each boot of first_server_test.py's machine, after checks.sh.
 
 serves() { [ "$(curl -s -m 5 http://203.0.113.10:8000/)" = hello ]; }
+resolves() { getent ahostsv4 "$1" | grep -q '^203.0.113.10 '; }
 lacks() { ! grep -q "$@"; }
 in_service() { mesos exec --timeout=1mins "$@" </dev/null; }
 
@@ -26,6 +27,11 @@ if [ ! -e installed ]; then
     mount -t tmpfs none /tmp; mount --bind /bin /site; mount -o remount,ro /tmp
     mount --make-rshared /tmp; umount /site; unshare -Urn ip link set lo up
     sleep 9 & cat /proc/$!/environ >/dev/null; kill $!'
+  echo nameserver 203.0.113.10 >/etc/resolv.conf
+  check "the name server answers" await resolves web-shop.marathon.slave.mesos
+  : >/etc/resolv.conf
+  check "its Unbound is confined" grep '^unbound (enforce)' \
+    "/proc/$(pgrep -oxu marathon-dns unbound)/attr/current"
   journalctl -u mesos-agent >agent.log
   check "health checks need no runc" lacks 'start through' agent.log
   check "the host tracks enough connections" \

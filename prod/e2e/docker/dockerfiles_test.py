@@ -1,6 +1,7 @@
 """Builds the same Dockerfiles on the cluster and with Debian 13's Docker.
 
-No service has an instance. The files in the images are compared.
+No service has an instance. The files in the images are compared. That Docker
+also runs Quorate's own image.
 """
 
 import json
@@ -10,7 +11,7 @@ import unittest
 from prod.e2e.docker import dockerfiles
 from prod.e2e.harness import hosts
 from prod.e2e.images import registry
-from prod.e2e.packages import founded, git_server
+from prod.e2e.packages import founded, git_server, support, tutorial
 from prod.e2e.packages.support import eventually
 
 CASES = dockerfiles.PLAIN | dockerfiles.NEWER
@@ -124,6 +125,37 @@ class DockerfilesTest(unittest.TestCase):
                         "--env-file=variables")
         self.assertEqual(self.files_of(self.images("own")["copy-link"]),
                          after["copy-link"])
+
+
+class OwnImageTest(unittest.TestCase):
+    def test_a_new_container_serves_the_app_from_the_volume(self):
+        site = self.enterContext(founded.Site(founded.layers("builders")))
+        host = site.boot(1, packages=[])
+        host.upload([support.image()])
+        founded.write(host, {"web.json": tutorial.file_content("web.json")})
+        image = host.run("docker load -qi quorate-*-image.tar").split()[-1]
+
+        def start():
+            founded.run(host, f"""docker run -d --name=quorate --pull=never \\
+                --network=host -v state:/state {image} \\
+                mesos-local --work_dir=/state""")
+            eventually(lambda: host.run("""docker logs quorate
+                docker exec quorate sh -ec 'mesos apps; mesos jobs'"""))
+
+        def assert_served():
+            pages = {host.run("curl -fsS -m 20 127.0.0.1:10000")
+                     for _ in range(9)}
+            self.assertEqual(len(pages), 3, pages)
+
+        start()
+        founded.run(host, """docker exec -i quorate \\
+            sh -ec 'cat > web.json; mesos deploy web.json' < web.json""")
+        eventually(assert_served)
+        host.run("docker stop -t 120 quorate")
+        self.assertEqual(host.run("docker wait quorate"), "0\n")
+        host.run("docker rm quorate")
+        start()
+        eventually(assert_served)
 
 
 if __name__ == "__main__":

@@ -42,10 +42,11 @@ volumes:
 """
 
 
-def await_edition(host: machine.Machine, edition: int) -> None:
+def await_edition(host: machine.Machine, edition: int,
+                  project: str = "blog") -> None:
     """Waits until that image runs, on a volume that was seeded once."""
     eventually(lambda: shop.expect(
-        host, "mesos exec blog/web busybox cat /edition /data/posts",
+        host, f"mesos exec {project}/web busybox cat /edition /data/posts",
         f"^{edition}\nseeded$"))
 
 
@@ -71,12 +72,15 @@ class Blog(shop.Shop):
             "Dockerfile": "FROM scratch\nCOPY edition /\n",
             "edition": f"{edition}\n"})
 
+    def follow(self, host: machine.Machine, project: str) -> None:
+        founded.run(host, f"mesos follow {project} {self._git.url} --every=1h "
+                    "--git-credentials=login --env-file=variables")
+
     def add_blog(self, first: machine.Machine) -> None:
         founded.write(first, {"login": git_server.LOGIN,
                               "variables": "WORD=stored"})
         self.commit(1)
-        founded.run(first, f"mesos follow blog {self._git.url} --every=1h "
-                    "--git-credentials=login --env-file=variables")
+        self.follow(first, "blog")
         self.commit(2)
         founded.run(first, "mesos follow blog --now; mesos run report@blog")
         await_edition(first, 2)

@@ -1,4 +1,7 @@
-"""Upgrades three hosts from an earlier release's packages, under load."""
+"""Upgrades three hosts from an earlier release's packages, under load.
+
+The run for 3.3 ends with the downgrade of docs/reference/releases.md.
+"""
 
 import functools
 import os
@@ -46,24 +49,34 @@ class UpgradeTest(unittest.TestCase):
                 for task in founded.ask(self.first, 8080, "/v2/tasks")["tasks"]
                 if task["state"] == "TASK_RUNNING" and app in task["appId"]}
 
+    def leader_last(self):
+        leader = founded.ask(self.first, 5050, "/state")["hostname"]
+        return [self.hosts[ip] for ip in sorted(self.hosts, key=leader.__eq__)]
+
+    def assert_build(self, serial):
+        for ip, host in self.hosts.items():
+            for port in 5050, 5051:
+                self.assertEqual(founded.ask(host, port, "/version")["git_sha"],
+                                 str(serial) * 40, ip)
+
+    def assert_idle(self):
+        self.assertEqual(founded.ask(self.first, 8080, "/v2/deployments"), [])
+        for each in self.first.mesos.json("operations")["operations"]:
+            self.assertNotEqual(each["state"], "running", each)
+
     def upgrade(self):
         """Follows the manual, and deploys with each mix of releases."""
         before = self.tasks()
         self.assertEqual(len(before), 4 + 3 * HAS_WIKI + 2 * HAS_BLOG)
         ask = functools.partial(founded.ask, self.first)
         stored = answers.read(records.OF_RELEASE[RELEASE], ask)
-        leader = founded.ask(self.first, 5050, "/state")["hostname"]
-        for ip in sorted(self.hosts, key=leader.__eq__):
-            host = self.hosts[ip]
+        for host in self.leader_last():
             founded.install(host, NEW)
             eventually(lambda: founded.run(host, "mesos status"))
             founded.run(self.first, "mesos deploy shop")
             self.assertEqual(self.tasks(), before)
             self.assertEqual(shop.fetch(host), shop.CURRENT)
-        for ip, host in self.hosts.items():
-            for port in 5050, 5051:
-                self.assertEqual(founded.ask(host, port, "/version")["git_sha"],
-                                 "2" * 40, ip)
+        self.assert_build(serial=2)
         if HAS_WIKI:
             answers.assert_kept(records.OF_RELEASE[RELEASE], stored, ask)
             self.site.use_wiki(self.first)
@@ -96,15 +109,58 @@ class UpgradeTest(unittest.TestCase):
         if HAS_WIKI:  # Its volumes would keep two more hosts from a drain.
             founded.run(self.first, "mesos stop wiki")
         drained = max(set(self.tasks().values()) - set(database.values()))
+        self.drained = drained
         founded.run(self.first, "mesos drain " + drained)
         self.assertNotIn(drained, self.tasks().values())
         eventually(lambda: self.assertEqual(len(self.tasks("/shop/web")), 3))
         self.assertEqual(self.tasks("/shop/db"), database)
 
+    def prepare_to_go_back(self):
+        """Adds a source and a setting for the downgrade to remove. The project
+        is new, because the blog's kept volume would be seeded a second time."""
+        founded.run(self.first, f"""mesos drain {self.drained} --reactivate
+            mesos start wiki
+            mesos settings set agent.spare_host_udp_ports=true""")
+        self.site.follow(self.first, "news")
+
+    def go_back(self):
+        """Follows "Going back to 3.3"."""
+        eventually(self.assert_idle)
+        founded.run(self.first, """mesos follow news --stop
+            mesos settings unset agent.spare_host_udp_ports""")
+        eventually(self.assert_idle)  # A deployment removes the follower.
+        before = self.tasks()
+        for host in self.leader_last():
+            host.upload(OLD)
+            founded.run(host, "apt-get install -y --no-install-recommends "
+                        "--allow-downgrades ./quorate*.deb")
+            eventually(lambda: founded.run(host, "mesos status --ignore_apps"))
+            eventually(lambda: self.assertEqual(self.tasks(), before))
+            self.assertEqual(shop.fetch(host), shop.CURRENT)
+        self.assert_build(serial=1)
+        blog.await_edition(self.first, 3, "news")
+        self.site.follow(self.first, "news")
+
+    def use_the_old_release(self):
+        eventually(lambda: shop.expect(
+            self.first, "mesos exec wiki/page wget -qO- db/rows", "^two$"))
+        founded.run(self.first,
+                    "echo back > shop/site/added.html; mesos deploy shop")
+        self.assertEqual(
+            support.get(f"http://10.0.0.1:{shop.PORT}/added.html"), "back\n")
+        self.site.commit(4)
+        founded.run(self.first,
+                    "mesos follow news --now; mesos run report@news")
+        blog.await_edition(self.first, 4, "news")
+
     def test_no_task_restarts_and_no_request_fails(self):
         urls = [f"http://{ip}:{shop.PORT}{shop.PAGE}" for ip in self.hosts]
-        for phase in (self.upgrade, *[self.use_the_blog] * HAS_BLOG,
-                      self.use_the_project):
+        phases = [self.upgrade, *[self.use_the_blog] * HAS_BLOG,
+                  self.use_the_project]
+        if RELEASE == "3.3":
+            phases += [self.prepare_to_go_back, self.go_back,
+                       self.use_the_old_release]
+        for phase in phases:
             with support.Load(*urls) as load:
                 phase()
             print(f"{phase.__name__}: {len(load.answers)} answers")
