@@ -286,14 +286,17 @@ function onSearch(event) {
 // --- The page ----------------------------------------------------------------
 
 const LEGEND = [["crash", "ends, starts"], ["fault", "fault"],
-  ["ack", "acknowledged"], ["cut", "cut off"], ["packets", "packets"],
-  ["note", "other"]];
+  ["ack", "acknowledged"], ["vote", "voter"], ["cut", "cut link"],
+  ["packets", "packets"], ["note", "other"]];
 
 function drawLegendSymbol(canvas, kind) {
   const pen = fit(canvas, 16, 16);
   if (kind === "cut") {
     pen.fillStyle = colors.cut;
     pen.fillRect(1, 6, 14, 4);
+  } else if (kind === "vote") {
+    pen.fillStyle = colors.text;
+    pen.fillRect(1, 7, 14, 2);
   } else if (kind === "packets") {
     pen.strokeStyle = colors.packet;
     pen.lineWidth = 2;

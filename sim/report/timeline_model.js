@@ -108,19 +108,25 @@ function assignRows(track, which, limit) {
   return free.length;
 }
 
-// The stretches in which a track is cut off from some others, and from how many.
+// The stretches in which a track is cut off from some others, and from whom.
 function cutDepths(track) {
   const edges = [];
   for (const span of track.spans) {
     if (span.class !== "cut") continue;
-    edges.push([span.t, 1], [span.ends, -1]);
+    const peer = span.name.slice("cut off from ".length);
+    edges.push([span.t, 1, peer], [span.ends, -1, peer]);
   }
   edges.sort((a, b) => a[0] - b[0]);
   const depths = [];
-  let depth = 0, from = 0;
-  for (const [t, by] of edges) {
-    if (depth > 0 && t > from) depths.push({t: from, ends: t, depth});
-    depth += by;
+  const peers = [];
+  let from = 0;
+  for (const [t, by, peer] of edges) {
+    const depth = peers.length;
+    if (depth > 0 && t > from) {
+      const whom = depth > 3 ? `${depth} hosts` : peers.join(", ");
+      depths.push({t: from, ends: t, depth, whom});
+    }
+    if (by > 0) peers.push(peer); else peers.splice(peers.indexOf(peer), 1);
     from = t;
   }
   return depths;
@@ -128,6 +134,7 @@ function cutDepths(track) {
 
 const MAIN = 40;
 const ROW = 6;
+const CUT_LABEL = 10;
 let total = 0;
 for (const track of tracks) {
   const inside = assignRows(
@@ -141,6 +148,7 @@ for (const track of tracks) {
   // Without a process of its own there is only room for its notes.
   track.main = track.spans.length > 0 ? MAIN : MAIN / 2;
   track.height = track.main + (inside + cuts + faults) * ROW + 4;
+  if (cuts > 0) track.height += CUT_LABEL;
   total += track.height;
 }
 

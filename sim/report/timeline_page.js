@@ -10,7 +10,7 @@ const END = Math.max(run.end, 1);
 
 const view = {from: 0, to: END};
 const shown = {packets: false, ack: true, fault: true, crash: true, note: false,
-               cut: true};
+               cut: true, vote: true};
 let chosen = null;
 let chosenTrack = tracks[0];
 let colors = {};
@@ -237,16 +237,18 @@ const LAYERS = ["runs", "power", "term", "paused", "cut", "fault", "vote",
 function drawTrack(pen, track, top) {
   const width = stage.clientWidth;
   if (shown.cut) {
-    pen.fillStyle = colors.cut;
     for (const cut of track.cutDepths) {
       const left = Math.max(x(cut.t), 0);
       const right = Math.min(x(cut.ends), width);
       if (right <= left) continue;
       // Both directions with all others make the strongest one.
       pen.globalAlpha = 0.05 + 0.25 * Math.min(cut.depth / tracks.length, 1);
+      pen.fillStyle = colors.cut;
       pen.fillRect(left, top, right - left, track.height);
+      pen.globalAlpha = 1;
+      drawLabel(pen, "cut off from " + cut.whom, left, right - left,
+        top + track.height - 30);
     }
-    pen.globalAlpha = 1;
   }
   pen.fillStyle = colors.grid;
   pen.fillRect(0, top + track.height - 1, width, 1);
