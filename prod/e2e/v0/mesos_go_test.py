@@ -2,9 +2,12 @@
 
 import json
 import signal
+import subprocess
+import time
 import unittest
 
-from prod.e2e.harness.harness import await_true, free_base_port
+from prod.e2e.harness import rights
+from prod.e2e.harness.harness import HOST, await_true, free_base_port
 from prod.e2e.v0 import go_client
 from prod.local import cluster as local
 
@@ -16,17 +19,17 @@ ACLS = {"register_frameworks": [
 
 
 class MesosGoTest(unittest.TestCase):
-    def setUp(self):
+    def start_cluster(self, *master_flags, agents=1):
         self.directory = go_client.make_directory(self)
         base = free_base_port(7)
         self.layout = local.Layout(
-            masters=3, agents=1, zookeeper=True, base_port=base,
+            masters=3, agents=agents, zookeeper=True, base_port=base,
             zk_port=base + 6,
             master_flags=(
                 "--v0_drivers", "--allocation_interval=100ms",
                 "--authenticate_frameworks", "--no-authenticate_replicas",
                 "--credentials=" + json.dumps(CREDENTIALS),
-                "--acls=" + json.dumps(ACLS)),
+                "--acls=" + json.dumps(ACLS), *master_flags),
             agent_flags=(
                 "--v0_drivers", "--authenticate_http_executors",
                 "--registration_backoff_factor=100ms",
@@ -69,7 +72,27 @@ class MesosGoTest(unittest.TestCase):
         scheduler.expect(f"message echo ping {self.pings}",
                          lambda: scheduler.send(f"message ping {self.pings}"))
 
+    @rights.needs("networks")
+    def test_a_flag_lets_the_driver_go_on_over_a_new_connection(self):
+        # mesos-go gives up if a request is cut, so it gets no offers to answer.
+        self.start_cluster("--v0_allow_reconnect", agents=0)
+        scheduler, port = self.log_in(), self.leader_port()
+        scheduler.expect(f"registered {port}")
+        time.sleep(1)
+        sockets = ["ss", "-Hntp", "state", "established", f"dst {HOST}:{port}"]
+        listed = subprocess.check_output(sockets, text=True).splitlines()
+        sources = [line.split()[2] for line in listed if '"client"' in line]
+        self.assertTrue(sources, listed)
+        for source in sources:
+            if not subprocess.check_output([*sockets, "-K", "src", source]):
+                self.skipTest("this kernel cannot abort sockets")
+        time.sleep(1)
+        scheduler.send("reconcile unknown")
+        scheduler.expect("update unknown TASK_LOST SOURCE_MASTER")
+        self.assertFalse(scheduler.has_printed("error"))
+
     def test_keeps_its_tasks_through_failovers_and_a_restart(self):
+        self.start_cluster()
         self.pings = 0
         self.check_refusals()
         first = self.log_in()
