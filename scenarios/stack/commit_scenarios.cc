@@ -97,6 +97,16 @@ SCENARIO(Commits, RepeatNoStepAfterAFailover) {
   s.Expect(builds, "1110");
 }
 
+SCENARIO(Commits, NeedTheSubmodulesThatAnEarlierFollowerHasFetched) {
+  FollowedBlog s(world);
+  s.git.CrashFollowers();
+  s.Push({.compose = GitServer::ComposeOf(2),
+          .failing_builds = 99,
+          .lacks_submodule = true},
+         "failed");
+  s.Expect(s.Starts("web"), "<1>");
+}
+
 SCENARIO(Commits, AreRetriedReplacedAndCancelledDuringTheirBuilds) {
   FollowedBlog s(world);
   s.Push({.compose = GitServer::ComposeOf(2), .failing_builds = 1}, "failed");

@@ -16,6 +16,7 @@ namespace {
 
 struct GitJob final : io::Job {
   io::Timer timer;
+  std::unique_ptr<io::Job> command;
 };
 
 void KillFollowerTask(io::Environment& host, const std::string& container) {
@@ -70,16 +71,26 @@ class GitServer::Follower final : public Program,
     command.arguments.emplace_back("/tree");
     command.files["/tree/.env"] = deployment.variables;
     command.files["/tree/compose.yaml"] = deployment.file;
+    cli::follow::Submodules found = deployment.submodules;
     if (!deployment.commit.empty()) {
       const size_t index = std::stoul(deployment.commit.substr(1)) - 1;
       command.files["/tree/compose.yaml"] = server_.commits.at(index).compose;
       command.build_time = server_.commits[index].build_time;
-      command.build_succeeds = [this, index] {
+      command.build_succeeds = [this, index, known = found] {
         Commit& commit = server_.commits[index];
-        return ++commit.builds > commit.failing_builds;
+        return ++commit.builds > commit.failing_builds ||
+               (commit.lacks_submodule &&
+                known.MayStayEmpty("lib", "access denied"));
       };
+      if (!server_.commits[index].lacks_submodule) found.Add("lib");
     }
-    return server_.stack_.mesos.Start(host_, std::move(command));
+    auto job = std::make_unique<GitJob>();
+    job->timer = host_.clock().RunAfter(0s, [=, this, job = job.get()] {
+      deployment.on_checkout(found, [=, this] {
+        job->command = server_.stack_.mesos.Start(host_, command);
+      });
+    });
+    return job;
   }
 
  private:

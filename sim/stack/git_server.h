@@ -20,6 +20,8 @@ class GitServer {
     io::Duration build_time = 2s;
     int failing_builds = 0;  // So many of its first builds fail.
     int builds = 0;          // So many have begun.
+    // Its builds fail only because access to the submodule is refused.
+    bool lacks_submodule = false;
   };
 
   // `stack` outlives this object.

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -39,6 +40,7 @@ class FollowerLoop {
         session_.Fail("the project has another team now");
       // A successor with another user or other credentials is about to start.
       if (identity_.version < source_.follower_version) continue;
+      if (work_ && work_->resume) ReportSubmodules();
       if (work_) ReportWork();
       LookForCommit();
       // A commit may have ended the predecessor, so its correction goes first.
@@ -66,6 +68,9 @@ class FollowerLoop {
     io::Instant last_output = began;
     follow::LogTail log = {};
     std::optional<bool> has_succeeded = {};
+    // A checkout with new submodules waits until they are stored.
+    std::string submodules = {};
+    std::function<void()> resume = {};
     std::unique_ptr<io::Job> job = {};
   };
 
@@ -188,8 +193,15 @@ class FollowerLoop {
   void StartWork() {
     session_.Print(absl::StrCat(source_.state, " ", source_.commit));
     Work& work = work_.emplace(Work{source_.request, source_.commit, Now()});
+    auto deployment = follow::DeploymentOf(source_, identity_);
+    deployment.on_checkout = [this, &work](const auto& found, auto resume) {
+      if (found.fetched == source_.submodules) return resume();
+      work.submodules = found.fetched;
+      work.resume = std::move(resume);
+      is_woken_ = true;
+    };
     work.job = workspace_.Deploy(
-        follow::DeploymentOf(source_, identity_),
+        deployment,
         [this, &work](absl::string_view bytes) {
           session_.Write(Shell::kStdout, bytes);
           work.log.Append(bytes);
@@ -201,13 +213,27 @@ class FollowerLoop {
         });
   }
 
+  void AbortWork(absl::string_view why) {
+    work_->resume = nullptr;
+    work_->job.reset();
+    work_->log.Append(absl::StrCat("\n", why, "\n"));
+    work_->has_succeeded = false;
+  }
+
+  void ReportSubmodules() {
+    if (work_->submodules.size() > 3 * wire::kSourceLogBytes)
+      return AbortWork(
+          "the submodules' paths exceed 48 KiB; leave some out with 'update = "
+          "none' in .gitmodules");
+    if (Report([&](auto& out) { out.Put("submodules", work_->submodules); }) &&
+        work_)
+      std::exchange(work_->resume, nullptr)();
+  }
+
   void ReportWork() {
     Work& work = *work_;
-    if (!work.has_succeeded && Now() - work.began > kFollowerMaxWork) {
-      work.job.reset();
-      work.log.Append("\nit was stopped after an hour\n");
-      work.has_succeeded = false;
-    }
+    if (!work.has_succeeded && Now() - work.began > kFollowerMaxWork)
+      AbortWork("it was stopped after an hour");
     const std::optional<bool> has_succeeded = work.has_succeeded;
     if (!has_succeeded && work.log.text == source_.log) return;
     const bool is_reported = Report([&](auto& out) {

@@ -50,7 +50,8 @@ Workspace::Deployment DeploymentOf(const client::Source& source,
           .variables = source.variables,
           .flags = std::move(flags),
           .cpus = source.cpus,
-          .mem = source.mem};
+          .mem = source.mem,
+          .submodules = {source.submodules, source.needs_submodules}};
 }
 
 void LogTail::Append(absl::string_view bytes) {

@@ -185,6 +185,8 @@ void WriteSource(const Call& call, const std::string& id,
   out.Put("request", record.request()).Put("hookCalls", source.hook_calls);
   out.PutIfSet("fetchError", record.fetch_error());
   out.PutIfSet("knownHosts", record.known_hosts());
+  out.PutIfSet("submodules", record.submodules());
+  out.Put("needsSubmodules", record.needs_submodules());
   if (const RunSpecPtr app =
           call.catalog().FindSpec(id + wire::kFollowerSuffix)) {
     out.Put("followerVersion", app->last_config_change_at);
@@ -232,7 +234,11 @@ void SaveSettings(const Call& call, const SourceRecord& settings) {
   if (earlier == nullptr)
     record.set_hook_secret(call.engine.sources().NewHookSecret());
   const bool keeps_commit = KeepsCommit(call, record, settings);
-  if (record.repository() != settings.repository()) record.clear_known_hosts();
+  if (record.repository() != settings.repository()) {
+    // The submodules stay, because the repository may only have moved.
+    record.clear_known_hosts();
+    record.set_needs_submodules(true);
+  }
   // ReadSource sets all others.
   record.clear_repository();
   record.clear_interval_seconds();
@@ -262,6 +268,7 @@ absl::StatusOr<Commits::Report> ReadReport(const Call& call) {
   read("log", kMaxBytes, report.log);
   read("fetchError", kMaxBytes, report.fetch_error);
   read("knownHosts", kMaxBytes, report.known_hosts);
+  read("submodules", kMaxBytes, report.submodules);
   RETURN_IF_ERROR(problems.ToStatus());
   return report;
 }

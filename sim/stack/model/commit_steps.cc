@@ -47,6 +47,7 @@ void PushCommit(Model& m, Push kind) {
   if (kind == Push::kHangs) commit.build_time = std::chrono::days(9999);
   if (kind == Push::kFlaky) commit.failing_builds = 1;
   if (kind == Push::kBroken) commit.failing_builds = 1 << 30;
+  commit.lacks_submodule = kind == Push::kBroken && has_worked;
   if (kind == Push::kCrashes)
     commit.compose = GitServer::ComposeOf(number, "exit 1");
   // A commit that changes no service is no request for another migration.
@@ -134,7 +135,11 @@ bool ChangeFollowing(Model& m) {
     m.Run("follow news --git-credentials=/token --detach", facts);
   } else {
     AskForHead(m);
-    if (choice == 2) m.Run("follow news --stop", facts);
+    if (choice == 2) {
+      // A new source may leave a refused submodule out, with a warning.
+      for (auto& each : m.followed.git.commits) each.lacks_submodule = false;
+      m.Run("follow news --stop", facts);
+    }
     m.Run(choice == 2 ? kFollowNews : "follow news --now --detach", facts);
   }
   return true;

@@ -132,6 +132,7 @@ void Commits::OnReport(const std::string& id, const Report& report) {
   if (report.request != source.request()) return;
   if (report.fetch_error) source.set_fetch_error(*report.fetch_error);
   if (report.known_hosts) source.set_known_hosts(*report.known_hosts);
+  if (report.submodules) source.set_submodules(*report.submodules);
   const std::string commit = report.commit.value_or(source.commit());
   const bool is_new =
       commit != source.commit() || source.state() == Source::WAITING;
@@ -154,7 +155,8 @@ void Commits::OnReport(const std::string& id, const Report& report) {
     source.set_log(*report.log);
     source.mutable_progress()->set_skipped_lines(report.skipped_lines);
   }
-  if (!report.state && !report.fetch_error && !report.known_hosts) {
+  if (!report.state && !report.fetch_error && !report.known_hosts &&
+      !report.submodules) {
     // A running build's output is not worth a write to the replicated log.
     if (!source.progress().whole_log()) sources_.Edit(id).record = source;
     return;

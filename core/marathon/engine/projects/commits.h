@@ -45,6 +45,7 @@ class Commits {
     int64_t skipped_lines = 0;
     std::optional<std::string> fetch_error;
     std::optional<std::string> known_hosts;
+    std::optional<std::string> submodules;
   };
 
   // All arguments outlive this object.

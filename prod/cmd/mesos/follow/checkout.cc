@@ -89,7 +89,7 @@ absl::StatusOr<Checkout> FinishCheckout(const std::string& tree,
       &checkout.notes,
       WarningAbout("Git LFS is not fetched, so these files are only pointers",
                    pointers),
-      WarningAbout("these submodules are empty, because access is refused, or "
+      WarningAbout("these submodules are empty, because fetching failed, or "
                    ".gitmodules omits them or says 'update = none'",
                    submodules));
   return checkout;

@@ -6,7 +6,6 @@
 
 #include <filesystem>
 #include <functional>
-#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -242,17 +241,15 @@ class GitWorkspace final : public follow::Workspace {
         });
   }
 
-  // A refused submodule stays empty, because the project may not use it. It may
-  // well use one that it has had, or that a passing fault withholds.
   void OnSubmodule(const std::string& directory, const ToolResult& result) {
+    const std::string path = directory.substr(tree_.size() + 1);
     std::error_code error;
     const bool is_empty = std::filesystem::is_empty(directory, error);
     if (result.status.ok()) {
-      if (!is_empty) fetched_submodules_.insert(directory);
+      if (!is_empty) wanted_.submodules.Add(path);
       return FetchSubmodulesOf(directory);
     }
-    if (is_empty && follow::IsCloneRefused(result.errors) &&
-        !fetched_submodules_.contains(directory))
+    if (is_empty && wanted_.submodules.MayStayEmpty(path, result.errors))
       return FetchNextSubmodule();
     RetryOrFail(
         "cannot fetch a submodule; let the credentials read it, or leave it "
@@ -266,7 +263,7 @@ class GitWorkspace final : public follow::Workspace {
     if (!keys.ok()) return Fail(InOneLine(keys.status()));
     new_host_keys_ =
         std::string(absl::StripPrefix(*keys, wanted_.remote.known_hosts));
-    RunDeploy();
+    wanted_.on_checkout(wanted_.submodules, [this] { RunDeploy(); });
   }
 
   // Runs the commands in turn, and passes the last one's output on.
@@ -357,7 +354,6 @@ class GitWorkspace final : public follow::Workspace {
   SshFiles look_;
   SshFiles fetch_;
   std::string new_host_keys_;  // Of submodules, until FindHead reports them.
-  std::set<std::string> fetched_submodules_;  // For any commit so far.
   int checkouts_ = 0;
   bool is_intact_ = false;  // Whether git has completed the last checkout.
 

@@ -60,13 +60,19 @@ void Serve(const std::vector<std::string>& words) {
   options.home = std::filesystem::current_path();
   setenv("HOME", options.home.c_str(), 1);
   const auto workspace = NewGitWorkspace(loop, options).value();
+  cli::follow::Submodules stored;
   for (std::string line; std::getline(std::cin, line, '\0');) {
     const std::vector<std::string> parts = absl::StrSplit(line, '|');
     Answer(loop, *workspace,
            {.remote = {parts.at(0), parts.at(1), parts.at(2)},
             .commit = parts.at(3),
             .variables = parts.at(4),
-            .flags = {words.begin() + 4, words.end()}});
+            .flags = {words.begin() + 4, words.end()},
+            .submodules = stored,
+            .on_checkout = [&](const auto& found, const auto& resume) {
+              stored = found;
+              resume();
+            }});
   }
 }
 
