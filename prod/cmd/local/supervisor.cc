@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <string>
 #include <utility>
 
 namespace quorate::local {
@@ -21,8 +22,20 @@ Supervisor::Supervisor(io::Environment& environment,
   for (const Child& child : children) processes_.push_back({.child = child});
 }
 
+// An earlier run in this directory has left records, and waiting removes them.
 void Supervisor::Start() {
-  for (Process& process : processes_) Launch(process);
+  for (Process& process : processes_) {
+    const std::string& id = process.child.spec.id;
+    process.restart = environment_.clock().RunAfter(kStopGrace, [this, id] {
+      environment_.Exit(io::kExitFailure,
+                        id + " of another run still uses --work_dir; stop it, "
+                             "or choose another directory");
+    });
+    environment_.containers().Wait(id, [this, &process](const auto&) {
+      process.restart = {};
+      if (!stopping_) Launch(process);
+    });
+  }
 }
 
 void Supervisor::Stop() {
@@ -36,6 +49,7 @@ void Supervisor::Stop() {
 }
 
 void Supervisor::Launch(Process& process) {
+  process.launched = true;
   environment_.containers().Launch(
       process.child.spec,
       [this, &process](const absl::StatusOr<io::ContainerInfo>& info) {
@@ -78,7 +92,8 @@ void Supervisor::ExitIfStopped() {
 
 void Supervisor::Exit() {
   for (const Process& process : processes_) {
-    environment_.containers().Destroy(process.child.spec.id);
+    if (process.launched)
+      environment_.containers().Destroy(process.child.spec.id);
   }
   environment_.Exit(io::kExitOk, "stopped by a signal");
 }

@@ -32,6 +32,7 @@ class Supervisor {
  private:
   struct Process {
     Child child;
+    bool launched = false;  // Until then, its id may be that of another run.
     bool running = false;
     io::Timer restart;
   };

@@ -80,6 +80,11 @@ class LocalTest(unittest.TestCase):
         await_true("nothing is left", lambda: not running(folder)
                    and not running("sleep 987654"))
 
+        again = subprocess.Popen(local.args, stdout=subprocess.DEVNULL)
+        self.addCleanup(again.wait, 30)
+        self.addCleanup(again.terminate)
+        await_true("a second run works", lambda: active_agents() == 2)
+
     def test_runs_marathon_and_chronos(self):
         folder = tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR"))
         port = free_base_port(5)
