@@ -56,8 +56,9 @@ class HookTest(Cluster):
             for bridge in (self.first, self.second)))
         url = site + path
         self.assertIn(url, self.say("follow", "zoo"))
-        self.assertEqual(self.post(self.first, url, None, "GET"), 404)
-        self.assertEqual(self.post(self.first, url + "/../../../v2/apps"), 404)
+        # Other requests go to the service, which has no instance.
+        self.assertEqual(self.post(self.first, url, None, "GET"), 503)
+        self.assertEqual(self.post(self.first, url + "/../../../v2/apps"), 503)
         self.assertEqual(self.post(self.first, url + "0"), 202)
         self.assertEqual(self.post(self.first, url, bytes(25 << 20)), 202)
         self.await_calls(1)
