@@ -222,7 +222,9 @@ void RenderHealth(std::string& text) {
 // The path holds a secret, so it is not logged. The body is never unpacked.
 void RenderHookRules(std::string& text) {
   Line(text, "acl hook path_reg '^", kPublicHooksPath, "[^/]+/[^/]+$'");
-  Line(text, "http-request set-log-level silent if hook");
+  // A mistyped URL holds the secret too.
+  Line(text, "http-request set-log-level silent if { path_beg ",
+       kPublicHooksPath, " }");
   Line(text, "http-request del-header Content-Encoding if METH_POST hook");
 }
 
