@@ -184,7 +184,7 @@ class World final : public io::contract::ContractWorld {
   std::unique_ptr<Proxy> proxies_[kProcesses];
 };
 
-// Removes all nodes but ZooKeeper's own.
+// Removes all nodes but ZooKeeper's own, within one session.
 class Wiper final : public io::CoordinationSession::Listener {
  public:
   Wiper(World* world, io::Coordination& coordination,
@@ -193,41 +193,59 @@ class Wiper final : public io::CoordinationSession::Listener {
     auto session = coordination.Connect({.servers = std::move(servers)}, this);
     CHECK(session.ok()) << session.status();
     session_ = *std::move(session);
-    CHECK(world->RunUntil([this] { return connected_; }, kTimeout));
-    // Its server may be behind, but not after a write of this session.
-    bool done = false;
-    session_->Create("/wiper", "", {}, [&](const auto&) { done = true; });
-    CHECK(world->RunUntil([&] { return done; }, kTimeout));
   }
 
-  void OnConnected(int64_t) override { connected_ = true; }
-  void OnDisconnected() override {}
-  void OnExpired() override { LOG(FATAL) << "expired"; }
+  void OnConnected(int64_t) override { Finish(absl::OkStatus()); }
+  void OnDisconnected() override { Finish(absl::UnavailableError("lost")); }
+  void OnExpired() override { Finish(absl::UnavailableError("expired")); }
   void OnAuthenticationFailed() override { LOG(FATAL) << "refused"; }
 
-  void RemoveUnder(const std::string& path) {
-    std::optional<std::vector<std::string>> names;
-    session_->GetChildren(path, nullptr,
-                          [&](auto result) { names = result.value(); });
-    CHECK(world_->RunUntil([&] { return names.has_value(); }, kTimeout));
-    for (const std::string& name : *names) {
-      const std::string child =
-          absl::StrCat(path == "/" ? "" : path, "/", name);
-      if (child == "/zookeeper") continue;
-      RemoveUnder(child);
-      bool done = false;
-      // An ephemeral node may go by itself meanwhile.
-      session_->Delete(child, -1, [&](const absl::Status& status) {
-        CHECK(status.ok() || absl::IsNotFound(status)) << status;
-        done = true;
-      });
-      CHECK(world_->RunUntil([&] { return done; }, kTimeout));
-    }
+  absl::Status Run() {
+    if (!Await()) return status_;
+    // Its server may be behind, but not after a write of this session.
+    session_->Create("/wiper", "", {},
+                     [this](const auto& result) { Finish(result.status()); });
+    if (Await()) RemoveUnder("/");
+    return status_;
   }
 
  private:
+  // An ephemeral node may go by itself, and an earlier attempt leaves /wiper.
+  void Finish(const absl::Status& status) {
+    is_done_ = true;
+    if (!absl::IsNotFound(status) && !absl::IsAlreadyExists(status))
+      status_.Update(status);
+  }
+
+  // Returns whether all requests so far have succeeded.
+  bool Await() {
+    CHECK(world_->RunUntil([this] { return is_done_; }, kTimeout));
+    is_done_ = false;
+    return status_.ok();
+  }
+
+  bool RemoveUnder(const std::string& path) {
+    session_->GetChildren(path, nullptr, [this](const auto& result) {
+      if (result.ok()) children_ = *result;
+      Finish(result.status());
+    });
+    if (!Await()) return false;
+    for (const std::string& name : std::exchange(children_, {})) {
+      const std::string child =
+          absl::StrCat(path == "/" ? "" : path, "/", name);
+      if (child == "/zookeeper") continue;
+      if (!RemoveUnder(child)) return false;
+      session_->Delete(child, -1,
+                       [this](const absl::Status& status) { Finish(status); });
+      if (!Await()) return false;
+    }
+    return true;
+  }
+
   World* const world_;
-  bool connected_ = false;
+  bool is_done_ = false;
+  absl::Status status_;
+  std::vector<std::string> children_;
   std::unique_ptr<io::CoordinationSession> session_;
 };
 
@@ -244,7 +262,13 @@ void World::StartProxies() {
   for (int i = 0; i < kProcesses; ++i) {
     proxies_[i] = std::make_unique<Proxy>(ip(i), servers);
   }
-  Wiper(this, environment(0).coordination(), names).RemoveUnder("/");
+  // Servers that have just started, or that stall, may drop a session.
+  for (int attempt = 1;; ++attempt) {
+    const absl::Status status =
+        Wiper(this, environment(0).coordination(), names).Run();
+    if (status.ok()) return;
+    CHECK(absl::IsUnavailable(status) && attempt < 5) << status;
+  }
 }
 
 void World::Request(const char* verb, int server) {
