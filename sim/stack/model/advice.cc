@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
@@ -41,6 +42,9 @@ bool RunAsAdvised(Model& m, const std::string& line) {
 
 // A name without a slash needs Chronos too.
 bool ReadAsAdvised(Model& m, const std::string& line) {
+  // These also fail when they have something to report.
+  if (line.starts_with("status") || line == "version")
+    return !m.stack.mesos.Run(line).output.empty();
   return RunAsAdvised(m, line) || FactsOfJobs(m) != 0;
 }
 
@@ -75,40 +79,84 @@ bool ReplaceAsAdvised(Model& m, const std::string& line) {
   return !m.was_refused;
 }
 
-// The next checkpoint promotes, sets missing secrets and reactivates hosts. It
-// also brings the lost host back, so the user does not give that up.
-constexpr struct {
-  const char* start;
+bool ChangeServiceAsAdvised(Model& m, const std::string& line) {
+  const std::string id = SubjectOfAdvice(line);
+  for (Project& project : m.projects) {
+    if (project.IdOf(NameOf(id)) != id) continue;
+    if (line.starts_with("rollback")) {
+      UndoUpgrade(m, project, id);
+    } else {
+      Apply(m, project,
+            {line, [](State&) {}, AllServices(), kMissing, /*restarts=*/true});
+    }
+    return !m.was_refused;
+  }
+  return PlanAsAdvised(m, line);  // Commits decide about a followed project.
+}
+
+bool RebalanceAsAdvised(Model& m, const std::string& line) {
+  RunRebalance(m, line, kMissing);
+  return !m.was_refused;
+}
+
+bool LeaveAdvice(Model&, const std::string&) { return true; }
+
+// A pattern is a whole command, or its start before "*". The first match
+// counts.
+constexpr struct WayToFollow {
+  const char* patterns;
   bool (*follow)(Model&, const std::string& line);
 } kWaysToFollow[] = {
-    {"apps", ReadAsAdvised},
-    {"follow ", ReadAsAdvised},
-    {"volume show /", ReadAsAdvised},
-    {"volume transfers", ReadAsAdvised},
-    {"why /", ReadAsAdvised},
-    {"logs ", ReadOutputAsAdvised},
-    {"rebalance", PlanAsAdvised},
-    {"restart /", PlanAsAdvised},
-    {"rollback /", PlanAsAdvised},
-    {"volume delete /", PlanAsAdvised},
-    {"replace /", ReplaceAsAdvised},
-    {"volume restore /", RestoreAsAdvised},
-    {"volume restore --lost", RestoreAsAdvised},
-    {"balancer --forget=", RunAsAdvised},
+    // The user has to choose the arguments of these, which have steps.
+    {"why|why NAME|deploy*|restart|volume move|volume backup|volume delete|"
+     "volume delete --instance|volume show|backup|restore|alerts *",
+     LeaveAdvice},
+    {"agents|apps|roles|status*|version|operations|follow *|replicas /*|"
+     "volume list*|volume show /*|volume transfers*|why *",
+     ReadAsAdvised},
+    {"logs *", ReadOutputAsAdvised},
+    {"rebalance*", RebalanceAsAdvised},
+    {"restart /*|rollback /*", ChangeServiceAsAdvised},
+    // The audit still has to read the data that this would destroy.
+    {"volume delete /*", PlanAsAdvised},
+    {"replace /*", ReplaceAsAdvised},
+    {"volume restore /*|volume restore --lost*", RestoreAsAdvised},
+    {"balancer --forget=*", RunAsAdvised},
+    // The next checkpoint promotes, sets missing secrets and reactivates hosts.
+    // It also brings the lost host back, so the user does not give that up.
+    {"promote /*|secret set *|drain *|leave*", LeaveAdvice},
+    // The simulator lacks these commands.
+    {"backup --schedule|cp *|help *|hosts|https|init|join|keys|label *|recover|"
+     "reinitialize|security *|settings*",
+     LeaveAdvice},
 };
+
+const WayToFollow* FindWayToFollow(const std::string& line) {
+  for (const WayToFollow& way : kWaysToFollow) {
+    for (absl::string_view pattern : absl::StrSplit(way.patterns, '|')) {
+      if (absl::ConsumeSuffix(&pattern, "*") ? absl::StartsWith(line, pattern)
+                                             : line == pattern)
+        return &way;
+    }
+  }
+  return nullptr;
+}
 
 }  // namespace
 
 void FollowAdvice(Model& m) {
   const io::Instant began = m.now();
   const std::set<std::string> lines = ReadAdvice(m);
-  for (const auto& [start, follow] : kWaysToFollow) {
+  for (const std::string& line : lines)
+    m.checks.Always("the audit knows each advised command",
+                    FindWayToFollow(line) != nullptr, line);
+  for (const WayToFollow& way : kWaysToFollow) {
     for (const std::string& line : lines) {
-      if (!line.starts_with(start) || m.stack.world.failure()) continue;
-      const bool has_worked = follow(m, line);
+      if (FindWayToFollow(line) != &way || m.stack.world.failure()) continue;
+      const bool has_worked = way.follow(m, line);
       // The masters need some time to give up a silent agent.
       m.checks.Await("no message advises a command that has just failed",
-                     follow == ReadOutputAsAdvised ? 150s : 10s, [&] {
+                     way.follow == ReadOutputAsAdvised ? 150s : 10s, [&] {
                        return has_worked || !m.checks.IsCalmSince(began) ||
                                       !ReadAdvice(m).contains(line)
                                   ? ""

@@ -101,12 +101,8 @@ bool Drain(Model& m) {
 
 bool Rebalance(Model& m) {
   const Project& project = m.AnyProject();
-  const Facts facts = PermitMoves(m, nullptr, /*is_gentle=*/true);
-  const std::string line = "rebalance /" + project.name;
-  if (m.Succeeds(line, facts | If(project.possible.contains({}), kMissing)) ||
-      !m.is_authorized())
-    return true;
-  m.Obstruct(kDrained, [&m] { m.Ask("/v2/quorate/rebalance", "DELETE"); });
+  RunRebalance(m, "rebalance /" + project.name,
+               If(project.possible.contains({}), kMissing));
   return true;
 }
 
@@ -252,6 +248,12 @@ bool RestartALeader(Model& m) {
 }
 
 }  // namespace
+
+void RunRebalance(Model& m, const std::string& line, Facts facts) {
+  facts |= PermitMoves(m, nullptr, /*is_gentle=*/true);
+  if (m.Succeeds(line, facts) || !m.is_authorized()) return;
+  m.Obstruct(kDrained, [&m] { m.Ask("/v2/quorate/rebalance", "DELETE"); });
+}
 
 std::vector<Step> HostSteps() {
   return {{"step-drain", 2, Drain},

@@ -448,6 +448,10 @@ bool PromoteCanaries(Model& m, Project& project) {
   return false;
 }
 
+void UndoUpgrade(Model& m, Project& project, const std::string& id) {
+  RollBackBlindly(m, project, id);
+}
+
 void RedeemVersion(Model& m) {
   if (m.Chance(50) || !Start(m)) RollBackToNamedVersion(m);
 }

@@ -52,6 +52,8 @@ bool CrashAnyProcess(Model& m, bool is_agent_sound);
 // Restores a drawn backup or kept copy, and returns to a drawn version.
 void RedeemData(Model& m);
 void RedeemVersion(Model& m);
+void UndoUpgrade(Model& m, Project& project, const std::string& id);
+void RunRebalance(Model& m, const std::string& line, Facts facts);
 // The volume may return to its latest backup, on another host.
 void PermitRestoreOfLost(Model& m, Volume& volume);
 void ReplaceReplica(Model& m, Volume& volume, bool forces);
