@@ -36,7 +36,7 @@ constexpr std::pair<const char*, const char*> kFlagsByProgram[] = {
      "build_cpus build_mem "
      "default_network_name draining_seconds enable_features "
      "gpu_scheduling_behavior http_allowed_origins replace_on_suspicion "
-     "shared_paths yield_http_port zk_max_versions"},
+     "shared_paths strict_deployments yield_http_port zk_max_versions"},
     {"master",
      "agent_removal_rate_limit agent_unreachable_rate_limit "
      "block_cloud_metadata cluster "

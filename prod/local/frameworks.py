@@ -54,8 +54,9 @@ class Framework(processes.Process):  # type: ignore[misc]  # untyped base
             return []
         usage = subprocess.run([programs / self.name, "--help"], check=True,
                                stdout=subprocess.PIPE).stdout
-        known = b"replace_on_suspicion" in usage
-        return ["--replace_on_suspicion"] if known else []
+        return ["--" + name
+                for name in ("replace_on_suspicion", "strict_deployments")
+                if name.encode() in usage]
 
     def _role(self) -> str:
         """Whose security settings it takes."""

@@ -1,6 +1,5 @@
 // Whether a Compose service works: its ports, routes and load balancers.
 
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -53,25 +52,12 @@ SCENARIO(Readiness, ClosedPortFailsTheUpgrade) {
             "one closed port of two is enough");
 }
 
-// Leaves the record of `web` as that of a service which 3.3 has created.
-void PretendWebIsFrom33(Stall& s) {
-  marathon::Engine& engine =
-      marathon::EngineOf(*s.stack.product.marathon.AwaitLeader().leader());
-  marathon::Workload* web =
-      const_cast<marathon::State&>(engine.state()).FindWorkload("/stall/web");
-  CHECK(web != nullptr && !web->queue);
-  web->service_record.listens_beside_predecessor = false;
-  // ResetDelay stores the workload, but only a queued one.
-  web->queue = std::make_unique<marathon::QueueEntry>();
-  s.Require(engine.ResetDelay(web->id).ok(), "the record is stored");
-  web->queue.reset();
-}
-
-SCENARIO(Readiness, AServiceFrom33MayListenAfterItsPredecessor) {
+SCENARIO(Readiness, AReplicaMayListenAfterItsPredecessorUnlessStrict) {
   Stall s(world);
-  const auto keys = [](int release) {
+  const auto keys = [](int release, int port = 80) {
     return absl::StrCat(
-        "healthcheck: {test: 'true', interval: 1s}, ports: ['8094:80'], "
+        "healthcheck: {test: 'true', interval: 1s}, ports: ['8094:", port,
+        "'], "
         "labels: [QUORATE_DEPLOY_DEADLINE_SECONDS=40], environment: [A=",
         release, "]");
   };
@@ -84,7 +70,16 @@ SCENARIO(Readiness, AServiceFrom33MayListenAfterItsPredecessor) {
   expect_protection(history.back(), 2);
   world.RunFor(30s);
 
-  PretendWebIsFrom33(s);
+  const_cast<marathon::EngineOptions&>(
+      marathon::EngineOf(*s.stack.product.marathon.AwaitLeader().leader())
+          .options())
+      .strict_deployments = false;
+  const StallInstance& first = *s.stack.instances.Running("/stall/web").at(0);
+  s.Expect(s.Run(keys(2, 8000), {80}), false, "the rollback succeeded");
+  s.Require(!first.ended, "a mistyped port stops no old instance");
+  s.Require(s.stack.mesos.Run("down /stall").status.ok(), "it is removed");
+  s.Expect(s.Run(keys(1, 81), {81}), true, "succeeded");
+  world.RunFor(30s);
   // The successor gets the lock, but release 5 never listens.
   s.stack.instances.on_ended = [&](const auto&) {
     if (!history.back().ended && history.back().Variable("A") != "5")

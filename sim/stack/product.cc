@@ -164,6 +164,7 @@ marathon::MarathonOptions MarathonOptionsOf(const Plan& plan,
   options.engine.failover_timeout =
       std::chrono::seconds(settings.failover_seconds);
   options.engine.principal = "marathon";
+  options.engine.strict_deployments = true;
   options.engine.replace_on_suspicion = settings.replace_on_suspicion;
   return options;
 }

@@ -81,6 +81,9 @@ struct EngineOptions {
   int build_mem = 2048;  // In MiB.
   // Whether a project may take `port_beside_balancers` by moving Marathon.
   bool yields_port = false;
+  // Whether a single replica must listen beside its predecessor, and a commit
+  // needs a submodule whose server is unreachable. Release 3.3 asked neither.
+  bool strict_deployments = false;
 };
 
 }  // namespace quorate::marathon

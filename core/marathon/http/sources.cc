@@ -186,7 +186,7 @@ void WriteSource(const Call& call, const std::string& id,
   out.PutIfSet("fetchError", record.fetch_error());
   out.PutIfSet("knownHosts", record.known_hosts());
   out.PutIfSet("submodules", record.submodules());
-  out.Put("needsSubmodules", record.needs_submodules());
+  out.Put("needsSubmodules", options.strict_deployments);
   if (const RunSpecPtr app =
           call.catalog().FindSpec(id + wire::kFollowerSuffix)) {
     out.Put("followerVersion", app->last_config_change_at);
@@ -237,7 +237,6 @@ void SaveSettings(const Call& call, const SourceRecord& settings) {
   if (record.repository() != settings.repository()) {
     // The submodules stay, because the repository may only have moved.
     record.clear_known_hosts();
-    record.set_needs_submodules(true);
   }
   // ReadSource sets all others.
   record.clear_repository();

@@ -61,8 +61,7 @@ struct ServiceRecord {
   std::string failure_text;
   // The configuration that has served most recently comes last.
   std::vector<PortRecord> ports;
-  // A new instance must listen while its predecessor runs. False for a service
-  // from 3.3 or earlier, until two of its instances have listened at once.
+  // Two instances have listened at once, so a new one needs no lock to listen.
   bool listens_beside_predecessor = false;
 };
 

@@ -154,6 +154,10 @@ void MarathonFlags::AddDefinitionFlags(flags::FlagSet* flags) {
              "Whether an administrator's deployment of a project that "
              "publishes port 8080 first moves Marathon to 5080. 'mesos init' "
              "sets it.");
+  flags->Add(&options_.engine.strict_deployments, "strict_deployments",
+             "Whether a Compose service's single replica always needs open "
+             "ports to take over, and a followed commit always fails if a "
+             "submodule's server is unreachable. 'mesos init' sets it.");
   flags
       ->Add(
           &shared_paths_, "shared_paths",

@@ -120,14 +120,16 @@ class UpgradeTest(unittest.TestCase):
         is new, because the blog's kept volume would be seeded a second time."""
         founded.run(self.first, f"""mesos drain {self.drained} --reactivate
             mesos start wiki
-            mesos settings set agent.spare_host_udp_ports=true""")
+            mesos settings set agent.spare_host_udp_ports=true \
+                marathon.strict_deployments=true""")
         self.site.follow(self.first, "news")
 
     def go_back(self):
         """Follows "Going back to 3.3"."""
         eventually(self.assert_idle)
         founded.run(self.first, """mesos follow news --stop
-            mesos settings unset agent.spare_host_udp_ports""")
+            mesos settings unset agent.spare_host_udp_ports \
+                marathon.strict_deployments""")
         eventually(self.assert_idle)  # A deployment removes the follower.
         before = self.tasks()
         for host in self.leader_last():

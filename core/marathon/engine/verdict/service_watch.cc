@@ -111,20 +111,23 @@ InstanceObservation::Health HealthStateOf(const Instance& instance,
 }
 
 // Up to 3.3, a passed health check was enough to stop the predecessor, so a
-// service of that time may need its lock to listen. Only stopping it tells that
-// from a dead port, which then still fails the unproven definition.
-bool MayListenOnlyAlone(const Workload& workload, const PortDemand& demand,
+// service may need its lock to listen. Only stopping it tells that from a dead
+// port, which then still fails the unproven definition.
+bool MayListenOnlyAlone(const EngineOptions& options, const Workload& workload,
+                        const PortDemand& demand,
                         const InstanceObservation& seen) {
-  return !workload.service_record.listens_beside_predecessor &&
-         workload.Wanted() == 1 &&
+  if (options.strict_deployments ||
+      workload.service_record.listens_beside_predecessor)
+    return false;
+  const PortSet before = LatestPortRecord(workload).open;
+  // A program that already listens as before will not open a mistyped port.
+  const bool is_mistyped = !std::ranges::includes(before, demand.required) &&
+                           std::ranges::includes(seen.open, before);
+  return workload.Wanted() == 1 &&
          seen.health == InstanceObservation::kPassed &&
-         seen.sockets == InstanceObservation::kListed &&
-         !std::ranges::includes(seen.open, demand.awaited) &&
-         // During a rollback, the latest record is that of the failed release.
-         std::ranges::any_of(
-             workload.service_record.ports, [&](const PortRecord& each) {
-               return std::ranges::includes(each.open, demand.required);
-             });
+         seen.sockets == InstanceObservation::kListed && !is_mistyped &&
+         !(std::ranges::includes(seen.open, demand.awaited) &&
+           std::ranges::includes(seen.open, demand.required));
 }
 
 // Whether two instances each have all declared ports that the service opens.
@@ -355,7 +358,8 @@ bool ServiceWatch::KeepsOldInstances(const Workload& workload) {
   const auto is_worth_waiting = [&](const ServiceObservations& service) {
     return JudgeService(service).state != ServiceVerdict::kServing &&
            std::ranges::none_of(service.instances, [&](const auto& each) {
-             return MayListenOnlyAlone(workload, service.ports, each);
+             return MayListenOnlyAlone(context_.options, workload,
+                                       service.ports, each);
            });
   };
   return entry.keeps_old_instances =
@@ -372,7 +376,6 @@ void ServiceWatch::OnActivated(Workload& workload, const RunSpecPtr& old) {
     record = {};
     return;
   }
-  if (!IsWatched(old)) record.listens_beside_predecessor = true;
   Watched& entry = EntryOf(workload);
   // An upgrade that stops first leaves no later chance to ask.
   for (const auto& [id, each] : workload.instances.all())
@@ -526,7 +529,7 @@ bool ServiceWatch::JudgeInstance(Workload& workload, Watched& entry,
        (!workload.service_record.unproven && !MayHaveServing(workload)));
   if ((seen.health == Seen::kPassed && !ReplacesInstances(state, workload)) ||
       (!has_ports && MayHaveServing(workload) &&
-       MayListenOnlyAlone(workload, service.ports, seen))) {
+       MayListenOnlyAlone(context_.options, workload, service.ports, seen))) {
     instance.closed_port = 0;
   } else if (!has_ports && !gives_up) {
     return true;

@@ -383,6 +383,7 @@ void InitCluster(Session& session) {
     flags.settings["agent.spare_host_udp_ports"] = "true";
     flags.settings["master.block_cloud_metadata"] = "true";
   }
+  flags.settings["marathon.strict_deployments"] = "true";
   flags.settings["marathon.yield_http_port"] = "true";
   const UniqueFd lock = session.Check(LockHost());
   const LocalMember member = PrepareFounder(
