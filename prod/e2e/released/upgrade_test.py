@@ -1,6 +1,6 @@
 """Upgrades three hosts from an earlier release's packages, under load.
 
-The run for 3.3 ends with the downgrade of docs/reference/releases.md.
+The run for 3.3 ends with both downgrades of docs/reference/releases.md.
 """
 
 import functools
@@ -19,10 +19,12 @@ HAS_BLOG = RELEASE not in ("3.1", "3.2")
 
 
 def setUpModule():
-    global OLD, NEW
+    global OLDER, OLD, NEW
     support.require_root()
     directory = unittest.enterModuleContext(debian_trees.scratch_directory())
     OLD = released.packages(released.TESTED[RELEASE], directory)
+    if RELEASE == "3.3":
+        OLDER = released.packages(released.VERSION_3_2, directory / "3.2")
     NEW = support.packages(serial=2)
 
 
@@ -53,11 +55,13 @@ class UpgradeTest(unittest.TestCase):
         leader = founded.ask(self.first, 5050, "/state")["hostname"]
         return [self.hosts[ip] for ip in sorted(self.hosts, key=leader.__eq__)]
 
-    def assert_build(self, serial):
+    def assert_build(self, serial, release=""):
+        """All earlier releases have the serial number 1."""
         for ip, host in self.hosts.items():
             for port in 5050, 5051:
-                self.assertEqual(founded.ask(host, port, "/version")["git_sha"],
-                                 str(serial) * 40, ip)
+                build = founded.ask(host, port, "/version")
+                self.assertEqual(build["git_sha"], str(serial) * 40, ip)
+                self.assertRegex(build["quorate_version"], "^" + release, ip)
 
     def assert_idle(self):
         self.assertEqual(founded.ask(self.first, 8080, "/v2/deployments"), [])
@@ -124,6 +128,17 @@ class UpgradeTest(unittest.TestCase):
                 marathon.strict_deployments=true""")
         self.site.follow(self.first, "news")
 
+    def downgrade(self, packages, release):
+        before = self.tasks()
+        for host in self.leader_last():
+            host.upload(packages)
+            founded.run(host, "apt-get install -y --no-install-recommends "
+                        "--allow-downgrades ./quorate*.deb; rm quorate*.deb")
+            eventually(lambda: founded.run(host, "mesos status --ignore_apps"))
+            eventually(lambda: self.assertEqual(self.tasks(), before))
+            self.assertEqual(shop.fetch(host), shop.CURRENT)
+        self.assert_build(serial=1, release=release)
+
     def go_back(self):
         """Follows "Going back to 3.3"."""
         eventually(self.assert_idle)
@@ -131,28 +146,57 @@ class UpgradeTest(unittest.TestCase):
             mesos settings unset agent.spare_host_udp_ports \
                 marathon.strict_deployments""")
         eventually(self.assert_idle)  # A deployment removes the follower.
-        before = self.tasks()
-        for host in self.leader_last():
-            host.upload(OLD)
-            founded.run(host, "apt-get install -y --no-install-recommends "
-                        "--allow-downgrades ./quorate*.deb")
-            eventually(lambda: founded.run(host, "mesos status --ignore_apps"))
-            eventually(lambda: self.assertEqual(self.tasks(), before))
-            self.assertEqual(shop.fetch(host), shop.CURRENT)
-        self.assert_build(serial=1)
+        self.downgrade(OLD, "3.3")
         blog.await_edition(self.first, 3, "news")
         self.site.follow(self.first, "news")
 
-    def use_the_old_release(self):
+    def read_and_deploy(self, text):
         eventually(lambda: shop.expect(
             self.first, "mesos exec wiki/page wget -qO- db/rows", "^two$"))
         founded.run(self.first,
-                    "echo back > shop/site/added.html; mesos deploy shop")
+                    f"echo {text} > shop/site/added.html; mesos deploy shop")
         self.assertEqual(
-            support.get(f"http://10.0.0.1:{shop.PORT}/added.html"), "back\n")
+            support.get(f"http://10.0.0.1:{shop.PORT}/added.html"), text + "\n")
+
+    def use_3_3(self):
+        self.read_and_deploy("back")
         self.site.commit(4)
         founded.run(self.first,
                     "mesos follow news --now; mesos run report@news")
+        blog.await_edition(self.first, 4, "news")
+
+    def go_back_to_3_2(self):
+        """Follows "From there to 3.2", up to the restarts."""
+        founded.run(self.first, "mesos follow news --stop")
+        eventually(self.assert_idle)
+        self.first.upload([*self.site.directory.glob("blog/[!.]*")],
+                          "/root/news")
+        founded.run(self.first, founded.BUILDER + f"""
+            echo 'registry=[{{location="{founded.REGISTRY}", insecure=true}}]' \
+                > /etc/containers/registries.conf.d/test.conf
+            mesos deploy news --env-file=variables --registry={founded.REGISTRY}
+            sed -i /report:/,/x-schedule/d news/compose.yaml
+            mesos deploy news --remove-orphans
+            mesos volume unschedule /shop/rows
+            mesos settings unset master.block_cloud_metadata \
+                marathon.yield_http_port""")
+        eventually(self.assert_idle)
+        for host in self.hosts.values():
+            mem = founded.ask(host, 5051, "/state")["resources"]["mem"]
+            host.run(f"""cd /etc/mesos-agent; rm offer_up_to_host_reserve
+                mkdir -p resources; echo {mem} > resources/mem""")
+        self.downgrade(OLDER, "3.2")
+
+    def restart(self):
+        for project in "shop", "wiki", "news":
+            founded.run(self.first, "mesos restart " + project)
+        for host in self.hosts.values():
+            eventually(lambda: self.assertEqual(shop.fetch(host), shop.CURRENT))
+
+    def use_3_2(self):
+        founded.run(self.first, """mesos volume backup /shop/rows --live \
+            --repository=/srv/backups --secret=backups/password --every=1d""")
+        self.read_and_deploy("further back")
         blog.await_edition(self.first, 4, "news")
 
     def test_no_task_restarts_and_no_request_fails(self):
@@ -160,12 +204,14 @@ class UpgradeTest(unittest.TestCase):
         phases = [self.upgrade, *[self.use_the_blog] * HAS_BLOG,
                   self.use_the_project]
         if RELEASE == "3.3":
-            phases += [self.prepare_to_go_back, self.go_back,
-                       self.use_the_old_release]
+            phases += [self.prepare_to_go_back, self.go_back, self.use_3_3,
+                       self.go_back_to_3_2, self.restart, self.use_3_2]
         for phase in phases:
             with support.Load(*urls) as load:
                 phase()
             print(f"{phase.__name__}: {len(load.answers)} answers")
+            if phase == self.restart:
+                continue  # Requests fail while the shop's only database stops.
             with self.subTest(phase.__name__):
                 self.assertEqual(load.failures, [])
                 self.assertEqual(set(load.answers), {shop.CURRENT})
