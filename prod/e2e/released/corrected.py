@@ -58,8 +58,14 @@ _OF_3_3 = {
     "prod.e2e.packages.builds_test.BuildsTest.test_builds":
         "A team could build only with a privilege that equals root.",
 }
-WRONG_RESULTS = {"3.1": _OF_3_1 | _OF_BOTH, "3.2": _OF_3_2 | _OF_BOTH,
-                 "3.3": _OF_3_3}
+_SINCE_3_2 = {
+    "prod.e2e.packages.founding_test.FoundingTest."
+    "test_a_backup_is_restored_onto_new_hosts":
+        "Repeated backups of one day displaced those of earlier days.",
+}
+WRONG_RESULTS = {"3.1": _OF_3_1 | _OF_BOTH,
+                 "3.2": _OF_3_2 | _OF_BOTH | _SINCE_3_2,
+                 "3.3": _OF_3_3 | _SINCE_3_2}
 
 # These compare the programs with the release's own reference pages, so every
 # new flag, metric or route fails them. //third_party:released_sources_test

@@ -1,16 +1,18 @@
 """Runs the process tests of QUORATE_RELEASE against today's programs.
 
 The tests, their harness and the manual's examples come from Git. Only the
-list of the helper programs that the harness installs is today's.
+lines in ADAPTATIONS change, which concern the set-up.
 Each of the release's targets becomes a case here.
 """
 
 import concurrent.futures
 import fnmatch
+import functools
 import os
 import pathlib
 import re
 import subprocess
+import sys
 import tempfile
 import unittest
 from xml.etree import ElementTree
@@ -22,7 +24,22 @@ from prod.local import cluster
 
 RELEASE = os.environ["QUORATE_RELEASE"]
 SLOW = os.environ.get("QUORATE_RELEASED_TIER") == "slow"
+PART, PARTS = map(int, os.environ["QUORATE_RELEASED_PART"].split("/"))
 FAILED_CASE = re.compile(r"^(?:FAIL|ERROR): \w+ \(([\w.]+)\)", re.M)
+# For each file, a pattern and its replacement.
+ADAPTATIONS = {
+    # The packages install all helpers, but the harness copies them by name.
+    "prod/local/cluster.py": (r"^AGENT_PROGRAMS = \([^)]*\)",
+                              f"AGENT_PROGRAMS = {cluster.AGENT_PROGRAMS}"),
+    # An example with an absolute path would overwrite this machine's file.
+    "prod/e2e/manual/dry_run_test.py": (r"\(folder / name\)",
+                                        "(folder / name.lstrip('/'))"),
+    # The guest runs today's isolation_test, which needs the probe.
+    "prod/e2e/cgroup_v2/cgroup_v2_test.py": (
+        r'(?=machine.install\("/usr/bin/du")',
+        "machine.install('/bin/bash', '/usr/bin/bash'); machine.install("
+        f"'{RUNFILES}/prod/local/probe.sh', '/test/prod/local/probe.sh'); "),
+}
 
 
 def path(label):
@@ -35,7 +52,7 @@ def values(rule, name):
 
 def read_build_files(source):
     """Returns the paths of the guides, and the rules of the process tests.
-    Today's //prod/e2e/released replaces the release's."""
+    Today's tests against earlier releases replace the release's."""
     rules = {rule.get("name"): rule for rule in ElementTree.fromstring(
         released.bazel(
             source, "query", "--noshow_progress", "--output=xml",
@@ -43,7 +60,8 @@ def read_build_files(source):
             "kind(sh_test, //prod/e2e/... + //prod/examples/...)"))}
     guides = [path(page) for page in values(rules.pop("//docs:guides"), "srcs")]
     return guides, {label: rule for label, rule in rules.items()
-                    if not label.startswith("//prod/e2e/released:")}
+                    if not label.startswith("//prod/e2e/released:")
+                    and "release" not in values(rule, "tags")}
 
 
 def command_of(source, rule):
@@ -66,15 +84,22 @@ def add_todays_outputs(source):
             (source / name).symlink_to(file)
 
 
-def install_todays_helpers(source):
-    """The packages install all helpers, but the harness copies them by name."""
-    file = source / "prod/local/cluster.py"
-    text, count = re.subn(
-        r"^AGENT_PROGRAMS = \([^)]*\)",
-        f"AGENT_PROGRAMS = {cluster.AGENT_PROGRAMS}", file.read_text(),
-        flags=re.M)
-    assert count == 1, f"{file} has no list of helpers"
-    file.write_text(text)
+def adapt(source):
+    for name, (pattern, replacement) in ADAPTATIONS.items():
+        file = source / name
+        text, count = re.subn(pattern, replacement, file.read_text(),
+                              flags=re.M)
+        assert count > 0, f"{file} lacks {pattern}"
+        file.write_text(text)
+
+
+def fetch_downloads(source):
+    """Since 3.3, the tests have no network, and rely on the cache."""
+    if (source / "prod/e2e/packages/downloads.py").exists():
+        subprocess.run(
+            [sys.executable, "-m", "prod.e2e.packages.downloads",
+             *["--all"] * SLOW],
+            cwd=source, check=True, env={**os.environ, "PYTHONPATH": "."})
 
 
 def with_only_the_guides(source, guides):
@@ -111,7 +136,7 @@ class ReleasedTarget(unittest.TestCase):
         return self.label
 
     def check(self):
-        status, output = self.result.result()
+        status, output = self.result()
         if status == 0 and "NOTHING WAS TESTED" in output:
             self.skipTest(output)
         failed = set(FAILED_CASE.findall(output))
@@ -131,15 +156,22 @@ def load_tests(loader, *_):
     guides, tests = read_build_files(source)
     manual = with_only_the_guides(source, guides)
     add_todays_outputs(source)
-    install_todays_helpers(source)
-    # Slow tests share the host's caches, or need all of its cores.
+    adapt(source)
+    fetch_downloads(source)
     pool = unittest.enterModuleContext(concurrent.futures.ThreadPoolExecutor(
-        1 if SLOW else 2 * os.cpu_count()))
-    return unittest.TestSuite(
-        ReleasedTarget(label, pool.submit(
-            run, manual if "/manual:" in label else source,
-            command_of(source, rule)))
-        for label, rule in tests.items()
-        if ("slow" in values(rule, "tags")) == SLOW and any(
-            fnmatch.fnmatch(label, pattern)
-            for pattern in loader.testNamePatterns or ["*"]))
+        os.cpu_count() * (1 if SLOW else 2)))
+    tier = sorted(label for label, rule in tests.items()
+                  if ("slow" in values(rule, "tags")) == SLOW)
+    together, alone = [], []
+    for label in tier[PART - 1::PARTS]:
+        if not any(fnmatch.fnmatch(label, pattern)
+                   for pattern in loader.testNamePatterns or ["*"]):
+            continue
+        start = functools.partial(run,
+                                  manual if "/manual:" in label else source,
+                                  command_of(source, tests[label]))
+        if "exclusive" in values(tests[label], "tags"):
+            alone.append(ReleasedTarget(label, start))
+        else:
+            together.append(ReleasedTarget(label, pool.submit(start).result))
+    return unittest.TestSuite(together + alone)
