@@ -267,7 +267,7 @@ void World::StartProxies() {
     const absl::Status status =
         Wiper(this, environment(0).coordination(), names).Run();
     if (status.ok()) return;
-    CHECK(absl::IsUnavailable(status) && attempt < 5) << status;
+    CHECK_LT(attempt, 5) << status;
   }
 }
 

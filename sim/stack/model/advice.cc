@@ -126,8 +126,9 @@ constexpr struct WayToFollow {
     // It also brings the lost host back, so the user does not give that up.
     {"promote /*|secret set *|drain *|leave*", LeaveAdvice},
     // The simulator lacks these commands.
-    {"backup --schedule|cp *|help *|hosts|https|init|join|keys|label *|recover|"
-     "reinitialize|security *|settings*",
+    {"backup --schedule|cp *|help *|hosts|https*|init|join|keys|label "
+     "*|recover|"
+     "migrate *|reinitialize|security *|settings*",
      LeaveAdvice},
 };
 

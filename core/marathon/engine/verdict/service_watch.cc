@@ -119,10 +119,15 @@ bool MayListenOnlyAlone(const EngineOptions& options, const Workload& workload,
   if (options.strict_deployments ||
       workload.service_record.listens_beside_predecessor)
     return false;
-  const PortSet before = LatestPortRecord(workload).open;
+  // During a rollback, the latest record is that of the failed release.
+  const bool has_new_port = std::ranges::none_of(
+      workload.service_record.ports, [&](const PortRecord& each) {
+        return std::ranges::includes(each.open, demand.required);
+      });
   // A program that already listens as before will not open a mistyped port.
-  const bool is_mistyped = !std::ranges::includes(before, demand.required) &&
-                           std::ranges::includes(seen.open, before);
+  const bool is_mistyped =
+      has_new_port &&
+      std::ranges::includes(seen.open, LatestPortRecord(workload).open);
   return workload.Wanted() == 1 &&
          seen.health == InstanceObservation::kPassed &&
          seen.sockets == InstanceObservation::kListed && !is_mistyped &&
