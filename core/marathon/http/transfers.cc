@@ -593,6 +593,7 @@ absl::Status WantRestoresWithin(const Call& call, WantedTransfers& wanted) {
         call.id,
         " has several volumes, so it takes only --backup=latest, and no --as"));
   }
+  absl::Status refusal;
   for (const auto& [own_key, service] : within) {
     if (only_lost && !IsLostPlan(call, own_key, service)) continue;
     const absl::StatusOr<std::string> key =
@@ -610,10 +611,16 @@ absl::Status WantRestoresWithin(const Call& call, WantedTransfers& wanted) {
                                 " has no known backup, and is left as it is");
       continue;
     }
-    RETURN_IF_ERROR(WantWithin(call, *key, service, wanted));
+    const absl::Status status = WantWithin(call, *key, service, wanted);
+    if (status.ok()) continue;
+    if (!only_lost || !absl::IsFailedPrecondition(status)) return status;
+    // Lost volumes are independent, so one must not hold up the others.
+    refusal.Update(status);
+    wanted.left_out.push_back(absl::StrCat(
+        SubjectOfPlan(*key), " is left out for now. ", status.message()));
   }
-  if (wanted.transfers.empty() && !only_lost) return NoRepositoryFor(call);
-  return absl::OkStatus();
+  if (!wanted.transfers.empty()) return absl::OkStatus();
+  return only_lost ? refusal : NoRepositoryFor(call);
 }
 
 // Gives all replicas the data that they had before a restore.

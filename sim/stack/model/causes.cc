@@ -108,6 +108,7 @@ constexpr Wording kFailures[] = {
 
     {"an earlier run was still running", kInUse},
     {"its import has not finished", kNoVersion},
+    {"is left out for now", kNeedsLost | kTransfer},
     {"has no known backup", kNeedsLost | kNoVersion},
     {"connection reset by peer", kNoRepository},
     {"Failed to pull image", kNoRegistry},
