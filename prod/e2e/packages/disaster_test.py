@@ -22,10 +22,7 @@ VARIABLES = "export AWS_ACCESS_KEY_ID=id AWS_SECRET_ACCESS_KEY=key\n"
 AUTHORITY = "cat /etc/mesos-security/ca.pem"
 VOLUMES = "/var/lib/mesos-agent/volumes"
 
-# A test host's root is an overlay, which cannot hold the builder's.
 SOURCES = {
-    "storage.conf": '[storage]\ndriver = "vfs"\ngraphroot = "/root/storage"\n'
-                    'runroot = "/run/storage"\n',
     "blog/Dockerfile": "FROM scratch\nCOPY busybox release /\n"
                        'CMD ["/busybox", "sleep", "100000"]\n',
     "blog/release": "built",
@@ -124,8 +121,7 @@ class DisasterTest(unittest.TestCase):
     def build_a_project(self):
         founded.write(self.hosts[0], SOURCES)
         shutil.copy("/bin/busybox", self.hosts[0].root / "root/blog")
-        self.shell("CONTAINERS_STORAGE_CONF=/root/storage.conf "
-                   "BUILDAH_ISOLATION=chroot mesos deploy blog")
+        self.shell(founded.BUILDER + "mesos deploy blog")
 
     def assert_built_project(self):
         eventually(lambda: self.assertEqual(

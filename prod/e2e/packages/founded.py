@@ -25,7 +25,13 @@ _REGISTRY_PORT = 5000
 REGISTRY = f"{hosts.OPERATOR_IP}:{_REGISTRY_PORT}"
 BUSYBOX = REGISTRY + "/busybox"
 # A test host's root is an overlay, which cannot hold the builder's.
-BUILDER = "export STORAGE_DRIVER=vfs BUILDAH_ISOLATION=chroot\n"
+BUILDER = """\
+export CONTAINERS_STORAGE_CONF=/root/storage.conf BUILDAH_ISOLATION=chroot
+test -e /root/storage.conf || echo '[storage]
+driver = "vfs"
+graphroot = "/root/storage"
+runroot = "/run/storage"' > /root/storage.conf
+"""
 
 
 def layers(name: str = "host") -> list[pathlib.Path]:
