@@ -111,7 +111,7 @@ constexpr struct WayToFollow {
     {"why|why NAME|deploy*|restart|volume move|volume backup|volume delete|"
      "volume delete --instance|volume show|backup|restore|alerts *",
      LeaveAdvice},
-    {"agents|apps|roles|status*|version|operations|follow *|replicas /*|"
+    {"agents|apps|jobs|roles|status*|version|operations|follow *|replicas /*|"
      "volume list*|volume show /*|volume transfers*|why *",
      ReadAsAdvised},
     {"logs *", ReadOutputAsAdvised},

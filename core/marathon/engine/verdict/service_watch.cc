@@ -596,6 +596,10 @@ void ServiceWatch::Poll(const Workload& workload, Watched& entry,
     entry.survey.Ask(*each, own);
     pause = std::min(pause, own);
   }
+  // A moved instance's successor also owes the ports that have opened lately.
+  const bool is_moving = std::ranges::any_of(
+      workload.instances.all(),
+      [](const auto& each) { return each.second.evacuating; });
   // One new instance tells the deployment when an address begins to answer.
   bool shows_addresses = workload.deploying;
   for (const auto& [id, each] : workload.instances.all()) {
@@ -609,8 +613,8 @@ void ServiceWatch::Poll(const Workload& workload, Watched& entry,
                 !verdict.text.empty())) {
       entry.survey.Ask(each, interval);
     } else {
-      entry.survey.Ask(each,
-                       known.unanswered_since ? kDoubtfulPoll : kIdlePoll);
+      entry.survey.Ask(each, known.unanswered_since || is_moving ? kDoubtfulPoll
+                                                                 : kIdlePoll);
     }
   }
   // An answer must not put off the next question.
