@@ -31,6 +31,11 @@ address=${REMOTE_ADDR##*:}
 printf '\\nknown by its name: '
 nslookup -type=a "$QUERY_STRING" | grep -cwF "${address%]}"
 """
+# At a boot, Docker gives up a container that shares the network of one which it
+# has not started yet.
+_START_JOINERS = """
+docker inspect -f '{{.Id}} {{.HostConfig.NetworkMode}}' $(docker ps -aq) |
+  awk '$2 ~ /^container:/ { print $1 }' | xargs -r docker start"""
 _QUIET_SECONDS = 5
 _PATIENCE_SECONDS = 180
 
@@ -120,6 +125,9 @@ class Engine:
     def reboot(self) -> None:
         self._site.cut_power(self._host)
         self._site.power_on(self._host)
+        if self._commands == DOCKER:
+            support.eventually(lambda: self._run(_START_JOINERS),
+                               _PATIENCE_SECONDS)
 
     def _probes(self) -> dict[str, str]:
         return dict(map(str.split, self._host.run(_FIND).splitlines()))
