@@ -520,7 +520,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     term_check_ = environment_.clock().RunAfter(
         rests ? kLoneTermCheckInterval : IsolationWatch::kTick,
         [this] { CheckTerm(); });
-    if (isolation_.OnTick(!isolation.empty()) && candidate_.HasStandby()) {
+    if (isolation_.OnTick(isolation) && candidate_.HasStandby()) {
       isolation_.OnHandover();
       handed_over_at_ = environment_.clock().Now();
       Abdicate(isolation);

@@ -4,14 +4,18 @@
 
 namespace quorate::framework_host {
 
-bool IsolationWatch::OnTick(bool isolated) {
+bool IsolationWatch::OnTick(const std::string& cause) {
+  const bool isolated = !cause.empty();
+  const bool has_ended = !isolated && cause_ == cause_of_handover_;
+  cause_ = cause;
   isolated_for_ = isolated ? isolated_for_ + kTick : io::Duration::zero();
   well_for_ = isolated ? io::Duration::zero() : well_for_ + kTick;
-  if (well_for_ >= kRecovery) patience_ = kFirstPatience;
+  if (has_ended || well_for_ >= kRecovery) patience_ = kFirstPatience;
   return isolated_for_ >= std::max(kFirstPatience, patience_ - waited_);
 }
 
 void IsolationWatch::OnHandover() {
+  cause_of_handover_ = cause_;
   patience_ = std::min(4 * patience_, kMaxPatience);
 }
 
