@@ -198,7 +198,7 @@ constexpr bool CanWork(Remedy remedy, const Obstacles& found) {
     case kShowOutput:
       return !found.silent_host;
     case kSalvageCopy:
-      return !found.silent_host && !found.transfer_runs;
+      return !found.silent_host && !found.transfer_runs && !found.just_failed;
     case kReactivateHost:
       return !found.silent_host && !found.active_host;
     case kRestoreLostVolume:

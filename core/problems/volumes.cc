@@ -50,6 +50,9 @@ std::string AdviceToSalvage(const Obstacles& found, const std::string& id,
   std::string advice =
       AdviceUnless(found, "$ gets them", Remedy::kSalvageCopy, id, copy);
   if (!advice.empty()) return advice;
+  if (found.just_failed && !found.silent_host)
+    return Advice(Remedy::kListTransfers, id) +
+           " shows why saving them has failed";
   return found.silent_host ? "only that host has them"
                            : "they can be saved after the running transfer";
 }
@@ -126,7 +129,8 @@ std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
   };
   const Obstacles obstacles = {
       .silent_host = volume.host_silent,
-      .transfer_runs = !volume.running_transfer_of.empty()};
+      .transfer_runs = !volume.running_transfer_of.empty(),
+      .just_failed = !volume.failed_restore_of.empty()};
   if (volume.later_writes) {
     return problem("volume_diverged",
                    absl::StrCat("a copy of ", id, " on ", volume.host,

@@ -397,8 +397,11 @@ void FollowAdviceOnBackups(AdvisedUser& u) {
   u.stack.world.RunFor(6min);
   const std::string status = u.Sees("status");
   u.Follows(Remedy::kSalvageCopy, status);
-  u.Follows(Remedy::kDestroyCopy, status);
   u.Does("down e");
+  u.Does("volume delete /e/x");
+  u.Does("volume delete /saved");
+  u.Follows(Remedy::kSalvageCopy, u.Sees("status"));
+  u.Follows(Remedy::kDestroyCopy, status);
 }
 
 // One volume has no backup, and the user of the other is pinned to the lost

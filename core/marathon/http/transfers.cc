@@ -343,11 +343,19 @@ absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
   const TransferRecord& record = request.record;
   std::vector<VolumeSeries> all =
       call.engine.transfers().plans().SeriesOfPlan(call.id);
-  if (all.empty()) return NoSuchVolume(call);
+  const KeptCopy kept = FindKeptCopy(call.state(), call.id, record.target());
+  if (all.empty() && !kept.agent) return NoSuchVolume(call);
   if (record.kind() == record.REVERT) {
-    const KeptCopy kept = FindKeptCopy(call.state(), call.id, record.target());
     std::erase_if(all,
                   [&](const auto& each) { return each.id != kept.series; });
+    // A copy with later writes outlives its volume.
+    if (kept.agent && record.has_new_name() &&
+        (all.empty() || !all.front().has_data))
+      all = {{kept.series, record.target(), kept.agent, {}, /*has_data=*/true}};
+    if (kept.agent && all.empty())
+      return absl::NotFoundError(
+          "The volume of that copy was deleted; add --as=NAME to get the copy "
+          "as a new volume");
     if (!all.empty() && !kept.complete && !record.force())
       return absl::FailedPreconditionError(
           "That copy is incomplete; --force uses it anyway");
@@ -655,7 +663,9 @@ bool NamesScope(const Call& call) {
   const auto is_within = [&](const auto& each) {
     return IsWithin(each.first, call.id);
   };
+  const std::string copy(call.body["copy"].AsString());
   return SeriesOf(call.state(), call.id).empty() &&
+         !FindKeptCopy(call.state(), call.id, copy).agent &&
          (std::ranges::any_of(call.catalog().specs(), is_within) ||
           !call.engine.transfers().plans().KeysWithin(call.id, true).empty());
 }

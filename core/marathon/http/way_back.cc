@@ -48,6 +48,13 @@ void FindLastBackup(const Call& call, const std::string& volume,
   if (lost) found.backup_of = lost->id;
 }
 
+bool HasJustFailed(const Call& call, const records::Transfer& transfer) {
+  const io::WallTime end(std::chrono::seconds(transfer.finished_at()));
+  return transfer.state() == transfer.FAILED && !transfer.switched() &&
+         transfer.error() != Transfers::kCancelled &&
+         std::chrono::abs(call.clock.WallNow() - end) < kFailedRestoreMemory;
+}
+
 void FindFailedRestore(const Call& call, const VolumeSeries& series,
                        const RunSpecPtr& lost, client::VolumeRecord& found) {
   const Transfers& transfers = call.engine.transfers();
@@ -57,15 +64,11 @@ void FindFailedRestore(const Call& call, const VolumeSeries& series,
         (each.series() != series.id && !(lost && each.service() == lost->id) &&
          std::ranges::count(each.companions(), series.id) == 0))
       continue;
-    const io::WallTime end(std::chrono::seconds(each.finished_at()));
     // The advised command has --host_is_off, which the failed one may have
     // lacked.
     const bool has_failed =
-        each.state() == each.FAILED && !each.switched() &&
-        each.error() != Transfers::kCancelled &&
-        (each.host_is_off() ||
-         call.state().agents.IsRemoved(series.agent->id)) &&
-        std::chrono::abs(call.clock.WallNow() - end) < kFailedRestoreMemory;
+        HasJustFailed(call, each) &&
+        (each.host_is_off() || call.state().agents.IsRemoved(series.agent->id));
     found.failed_restore_of = has_failed ? each.volume() : "";
   }
 }
@@ -97,7 +100,13 @@ client::VolumeRecord FindWayBack(const Call& call, const std::string& volume,
   if (other != nullptr && !other->scheduled())
     found.running_transfer_of =
         call.Reads(other->volume()) ? other->volume() : volume;
-  if (series == all.end()) return found;
+  if (series == all.end()) {
+    for (const auto& [number, each] : call.engine.transfers().all()) {
+      if (each.kept_copy().starts_with(copy))
+        found.failed_restore_of = HasJustFailed(call, each) ? volume : "";
+    }
+    return found;
+  }
   if (service) {
     const int index = ReplicaOfVolume(*service, volume);
     found.replica = ReplicaName(service->id, index);

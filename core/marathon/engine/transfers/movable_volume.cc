@@ -33,13 +33,14 @@ KeptCopy FindKeptCopy(const State& state, const std::string& volume,
     if (kept.spec_id != volume || !kept.retained() ||
         kept.copy == Reservation::Copy::kCurrent)
       return {};
-    return {kept.series(), kept.copy == Reservation::Copy::kReplaced};
+    return {kept.series(), kept.copy == Reservation::Copy::kReplaced,
+            kept.spec && !kept.away() ? kept.agent : nullptr};
   }
   const auto it = state.volume_copies.find(copy);
   if (it == state.volume_copies.end() || it->second.name != volume ||
       it->second.goal != VolumeCopy::Goal::kSpare)
     return {};
-  return {volume, WasCurrent(it->second)};
+  return {volume, WasCurrent(it->second), it->second.agent};
 }
 
 absl::Status CheckConstraintsOn(const Agent& agent, const RunSpec& user) {

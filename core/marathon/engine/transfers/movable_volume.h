@@ -41,6 +41,7 @@ inline bool IsNamedSeries(const std::string& series) {
 struct KeptCopy {
   std::string series;  // Empty if `volume` has no such copy.
   bool complete = false;
+  AgentPtr agent;  // Null if the copy cannot be read without its volume.
 };
 KeptCopy FindKeptCopy(const State& state, const std::string& volume,
                       const std::string& copy);

@@ -80,6 +80,14 @@ const char* ObstacleToRestart(const State& state,
 
 }  // namespace
 
+bool HasItsSource(const State& state, const TransferRecord& record) {
+  const std::string copy = CurrentCopyOf(record);
+  return std::ranges::count(SeriesOf(state, record.volume()), copy,
+                            &VolumeSeries::copy) > 0 ||
+         (record.has_kept_copy() &&
+          FindKeptCopy(state, record.volume(), copy).agent);
+}
+
 void SaveTransfer(const TransferContext& context,
                   const TransferRecord& record) {
   context.engine.journal.Put(kTransferKey + record.id(),
@@ -225,10 +233,8 @@ absl::Status Transfer::Rewind(const TransferContext& context,
 }
 
 absl::Status Transfer::CheckCopies() const {
-  const std::string current = CurrentCopyOf(record_);
-  if (std::ranges::count(SeriesOf(context_.engine.state, record_.volume()),
-                         current, &VolumeSeries::copy) == 0 ||
-      !volume_->AgentOf(current) ||
+  if (!HasItsSource(context_.engine.state, record_) ||
+      !volume_->AgentOf(CurrentCopyOf(record_)) ||
       (record_.has_kept_copy() && !volume_->AgentOf(record_.kept_copy())) ||
       (record_.has_target() && !destination().AgentOf(record_.target()))) {
     return absl::AbortedError("the volume or its copy was deleted meanwhile");

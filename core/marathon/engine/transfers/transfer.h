@@ -27,6 +27,9 @@
 namespace quorate::marathon {
 
 inline constexpr char kTransferKey[] = "transfer:";
+
+// False once the copy that the transfer starts from was deleted.
+bool HasItsSource(const State& state, const records::Transfer& record);
 void SaveTransfer(const TransferContext& context,
                   const records::Transfer& record);
 

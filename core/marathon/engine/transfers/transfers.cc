@@ -287,9 +287,7 @@ bool Transfers::AwaitsOtherRestores(const records::Transfer& record) const {
 }
 
 void Transfers::Begin(records::Transfer& record) {
-  const std::string& volume = record.volume();
-  if (std::ranges::count(SeriesOf(context_.engine.state, volume),
-                         record.source(), &VolumeSeries::copy) == 0) {
+  if (!HasItsSource(context_.engine.state, record)) {
     return Finish(record,
                   absl::NotFoundError("the volume was deleted meanwhile"));
   }
