@@ -26,10 +26,10 @@ EVENTS = pathlib.Path(".cache/test-events.json")
 CHECKS = {
     "lint": "./dev lint",
     "all": "./dev test --all",
-    "release": "./dev test --release",
+    "release": "./dev test --release --test_env=QUORATE_PASSED={passed}",
     "swarms": "./dev sim --minutes=20 --first_seed={seed}",
     "chaos": "./dev chaos --minutes=15 --seed={seed}",
-    "separate": "{bazel} build --config=separate --keep_going //...",
+    "separate": "{bazel} build --config=O0 --config=separate -k //...",
     "sanitized-tests": "./dev test --config=fuzz",
     # Every eighth seed runs scripts, which leaves 50 drawn runs.
     "sanitized-runs": "{bazel} run --config=fuzz //scenarios/stack:sim -- "
@@ -61,8 +61,9 @@ def clean_commit() -> str | None:
 class Round:
     """The journal's columns are check or test, commit, outcome and seconds."""
 
-    def __init__(self, directory: pathlib.Path) -> None:
+    def __init__(self, directory: pathlib.Path, only: re.Pattern[str]) -> None:
         self.directory = directory
+        self.only = only
         self.commit = output("git", "rev-parse", "--short=12", "HEAD")
         self.interrupted = False
         directory.mkdir(parents=True, exist_ok=True)
@@ -103,15 +104,19 @@ class Round:
 
     def execute(self, name: str, key: str) -> str:
         command = [word.format(bazel=BAZEL, seed=self.seed.read_text(), key=key,
-                               output=self.directory / "dist")
+                               output=self.directory / "dist",
+                               passed=self.directory.resolve() / "released.tsv")
                    for word in CHECKS[name].split()]
         due: set[str] = set()
+        success = "passed"
         if name in TARGETS:
             due = {label
                    for label in output(BAZEL, "query", TARGETS[name]).split()
                    if self.state(name + label)[1] == "due"}
+            if not all(map(self.only.search, due)):
+                due, success = set(filter(self.only.search, due)), "due"
             if not due:
-                return "passed"
+                return success
             EVENTS.unlink(missing_ok=True)
         with (self.directory / f"{name}.log").open("a") as log:
             print(f"Running {name}; see {log.name}", flush=True)
@@ -132,7 +137,7 @@ class Round:
                 self.record_tests(name, due)
         if self.interrupted:
             return "interrupted"
-        return "failed" if child.returncode or due else "passed"
+        return "failed" if child.returncode or due else success
 
     def run(self, name: str, key: str) -> None:
         if clean_commit() != self.commit:
@@ -153,6 +158,8 @@ def main(argv: list[str]) -> int:
     parser = argparse.ArgumentParser("./dev release-checks", None, __doc__)
     parser.add_argument("check", nargs="*", help=", ".join(CHECKS))
     parser.add_argument("--list", action="store_true", help="run nothing")
+    parser.add_argument("--only", type=re.compile, default="", metavar="REGEX",
+                        help="leave the other tests of a check for later")
     parser.add_argument("--key", default="", help="default: a throwaway key")
     options = parser.parse_args(argv)
     names = options.check or list(CHECKS)
@@ -160,7 +167,8 @@ def main(argv: list[str]) -> int:
         parser.error("choose checks from " + ", ".join(CHECKS))
     header = pathlib.Path("core/build/release.h").read_text()
     checks = Round(pathlib.Path(".cache/release-checks",
-                                re.findall(r'"(\d+\.[^"]+)"', header)[0]))
+                                re.findall(r'"(\d+\.[^"]+)"', header)[0]),
+                   options.only)
     if not options.list:
         with checks.journal.open() as lock:
             try:

@@ -39,6 +39,7 @@ class RoundTest(unittest.TestCase):
         self.expect("chaos lint", 1, "chaos .*")  # It is interrupted.
         names, default = "lint all default", "test --strict-skips"
         self.expect(names, 1, "lint", "test --all //:dev //:fix", default)
+        self.expect("sanitized-tests --only=dev", 1, "test [^ ]+ //:dev")
         pathlib.Path("fix").touch()
         self.assertRaisesRegex(SystemExit, "git status", self.expect, names, 1)
         self.commit("true")

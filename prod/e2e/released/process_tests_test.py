@@ -25,6 +25,10 @@ from prod.local import cluster
 RELEASE = os.environ["QUORATE_RELEASE"]
 SLOW = os.environ.get("QUORATE_RELEASED_TIER") == "slow"
 PART, PARTS = map(int, os.environ["QUORATE_RELEASED_PART"].split("/"))
+# A round of release checks lists here what has passed, and at which commit.
+PASSED = pathlib.Path(os.environ.get("QUORATE_PASSED", os.devnull))
+COMMIT = subprocess.check_output(["git", "rev-parse", "--short=12", "HEAD"],
+                                 cwd=released.CHECKOUT, text=True).strip()
 FAILED_CASE = re.compile(r"^(?:FAIL|ERROR): \w+ \(([\w.]+)\)", re.M)
 # For each file, a pattern and its replacement.
 ADAPTATIONS = {
@@ -136,6 +140,8 @@ class ReleasedTarget(unittest.TestCase):
         return self.label
 
     def check(self):
+        if self.result is None:
+            return
         status, output = self.result()
         if status == 0 and "NOTHING WAS TESTED" in output:
             self.skipTest(output)
@@ -145,6 +151,8 @@ class ReleasedTarget(unittest.TestCase):
                     if f"({case})" in output}
         ignored = {*corrected.OWN_PAGES, *corrected.UNRELIABLE[RELEASE]}
         self.assertEqual(failed - ignored, expected, output)
+        with PASSED.open("a") as passed:
+            print(RELEASE + self.label, COMMIT, sep="\t", file=passed)
 
 
 def load_tests(loader, *_):
@@ -163,6 +171,7 @@ def load_tests(loader, *_):
     tier = sorted(label for label, rule in tests.items()
                   if ("slow" in values(rule, "tags")) == SLOW)
     together, alone = [], []
+    passed = PASSED.read_text().split() if PASSED.exists() else []
     for label in tier[PART - 1::PARTS]:
         if not any(fnmatch.fnmatch(label, pattern)
                    for pattern in loader.testNamePatterns or ["*"]):
@@ -170,7 +179,9 @@ def load_tests(loader, *_):
         start = functools.partial(run,
                                   manual if "/manual:" in label else source,
                                   command_of(source, tests[label]))
-        if "exclusive" in values(tests[label], "tags"):
+        if RELEASE + label in passed:
+            alone.append(ReleasedTarget(label + " (passed in this round)"))
+        elif "exclusive" in values(tests[label], "tags"):
             alone.append(ReleasedTarget(label, start))
         else:
             together.append(ReleasedTarget(label, pool.submit(start).result))
