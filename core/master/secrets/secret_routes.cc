@@ -292,25 +292,24 @@ void SecretRoutes::DeleteNow(const Request& request, Responder responder) {
     if (purge->second == "true") names.push_back(name);
     return Destroy(std::move(names), std::move(responder));
   }
-  const int64_t updated = secrets.at(name).updated().nanoseconds();
+  const bool was_pending = IsPending(name);
   const auto shared = std::make_shared<Responder>(std::move(responder));
   const auto kept =
       Keep(secrets.at(name), *request.principal,
-           [this, name, updated, shared](const absl::Status& outcome) {
+           [this, name, was_pending, shared](const absl::Status& outcome) {
              if (!outcome.ok()) return shared->Send(ErrorResponse(outcome));
              // A value that was stored meanwhile has no copy, and counts as
              // later.
              std::list<std::string> copied;
-             if (IsUnchanged(name, updated)) copied.push_back(name);
+             if (!was_pending && IsSettled(name)) copied.push_back(name);
              Destroy(std::move(copied), std::move(*shared));
            });
   if (!kept.ok()) shared->Send(ErrorResponse(kept.status()));
 }
 
-bool SecretRoutes::IsUnchanged(const std::string& name, int64_t updated) const {
-  const auto& stored = context_.registry->state().secrets();
-  return !IsPending(name) && stored.contains(name) &&
-         stored.at(name).updated().nanoseconds() == updated;
+bool SecretRoutes::IsSettled(const std::string& name) const {
+  return !IsPending(name) &&
+         context_.registry->state().secrets().contains(name);
 }
 
 bool SecretRoutes::IsCrowded(const std::string& name) const {
@@ -341,16 +340,14 @@ void SecretRoutes::Collect(const std::string& name) {
     collector_.Wake();
   };
   const Keyring::Secret& secret = context_.registry->state().secrets().at(name);
-  const int64_t updated = secret.updated().nanoseconds();
-  const auto kept =
-      Keep(secret, secret.updater(),
-           [this, name, updated, end](const absl::Status& outcome) {
-             if (!outcome.ok() || !IsUnchanged(name, updated))
-               return end(outcome);
-             registry::Operation operation;
-             operation.set_delete_secret(name);
-             context_.registry->Apply(std::move(operation), end);
-           });
+  const auto kept = Keep(secret, secret.updater(),
+                         [this, name, end](const absl::Status& outcome) {
+                           if (!outcome.ok() || !IsSettled(name))
+                             return end(outcome);
+                           registry::Operation operation;
+                           operation.set_delete_secret(name);
+                           context_.registry->Apply(std::move(operation), end);
+                         });
   if (!kept.ok()) end(kept.status());
 }
 

@@ -76,8 +76,9 @@ class SecretRoutes {
                                std::function<void(const absl::Status&)> done);
   // Removes the stored names in order, and stops at an error.
   void Destroy(std::list<std::string> names, http::Responder responder);
-  // Whether `name` still has the value that was stored at `updated`.
-  bool IsUnchanged(const std::string& name, int64_t updated) const;
+  // Whether `name` has a value, and no other waits for the registry. That
+  // answers in order, so a value that follows a Keep still waits at its end.
+  bool IsSettled(const std::string& name) const;
   // Whether half of a limit that applies to `name` is used.
   bool IsCrowded(const std::string& name) const;
   // Deletes an automatic secret restorably, unless it is stored again
