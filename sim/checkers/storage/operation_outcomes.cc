@@ -39,6 +39,8 @@ void OperationOutcomes::OnStatus(const std::string& framework_id,
   const Key key(framework_id, status.operation_id().value());
   Outcome& outcome = outcomes_[key];
   if (!outcome.first) outcome.first = status.state();
+  if (!outcome.actual && outcome.stored == status.state())
+    outcome.actual = outcome.stored;
   outcome.has_actual |= outcome.actual == status.state();
   if (status.state() == mesos::v1::OPERATION_FINISHED && !outcome.has_actual) {
     return world_.Fail(
@@ -50,7 +52,16 @@ void OperationOutcomes::OnStatus(const std::string& framework_id,
 
 void OperationOutcomes::Observe(AgentNode& node) {
   const agent::Agent* agent = RegisteredAgent(node);
-  if (agent == nullptr) return;
+  if (agent == nullptr) {
+    if (node.role() == nullptr) return;
+    for (const mesos::v1::Operation& each : node.role()->operations()) {
+      const auto known = outcomes_.find(
+          {each.framework_id().value(), each.info().id().value()});
+      if (known != outcomes_.end())
+        known->second.stored = each.latest_status().state();
+    }
+    return;
+  }
   Ledger& ledger = ledgers_[node.name()];
   for (const mesos::v1::Operation& operation : agent->operations()) {
     if (ledger.seen.insert(operation.uuid().value()).second) {

@@ -50,6 +50,8 @@ class OperationOutcomes {
   struct Outcome {
     // What the agent has decided.
     std::optional<mesos::v1::OperationState> actual;
+    // What the agent tells a master when it asks to be registered again.
+    std::optional<mesos::v1::OperationState> stored;
     // The first outcome that the framework has received.
     std::optional<mesos::v1::OperationState> first;
     bool has_actual = false;  // The framework has received `actual`.
