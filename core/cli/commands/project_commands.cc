@@ -87,7 +87,11 @@ void ShowProjectFiles(Session& session) {
   if (version == project.versions.end()) {
     session.Fail(
         project.version == 0
-            ? "the project's first deployment has not ended; wait for it"
+            ? absl::StrCat(
+                  "the project has no version, because its first deployment ",
+                  project.status == "Deploying"
+                      ? "has not ended; wait for it"
+                      : "was not completed; deploy it again")
             : absl::StrCat(
                   "there is no ", subject, "; ",
                   problems::Advice(problems::Remedy::kListVersions, project.id),

@@ -23,6 +23,7 @@ constexpr Wording kRefusals[] = {
     {"no longer exists; ", kLosesData},
     {"exists; ", kExists},
     {"has no earlier definition", kNoVersion},
+    {"the project has no version", kNoVersion},
     {"the registry refused the username", kMistake},
 
     {"App is locked", kDeploying},
