@@ -158,7 +158,7 @@ def main(argv: list[str]) -> int:
     parser = argparse.ArgumentParser("./dev release-checks", None, __doc__)
     parser.add_argument("check", nargs="*", help=", ".join(CHECKS))
     parser.add_argument("--list", action="store_true", help="run nothing")
-    parser.add_argument("--only", type=re.compile, default="", metavar="REGEX",
+    parser.add_argument("--only", default="", metavar="REGEX",
                         help="leave the other tests of a check for later")
     parser.add_argument("--key", default="", help="default: a throwaway key")
     options = parser.parse_args(argv)
@@ -168,7 +168,7 @@ def main(argv: list[str]) -> int:
     header = pathlib.Path("core/build/release.h").read_text()
     checks = Round(pathlib.Path(".cache/release-checks",
                                 re.findall(r'"(\d+\.[^"]+)"', header)[0]),
-                   options.only)
+                   re.compile(options.only))
     if not options.list:
         with checks.journal.open() as lock:
             try:
