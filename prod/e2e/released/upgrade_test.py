@@ -174,9 +174,10 @@ class UpgradeTest(unittest.TestCase):
         founded.run(self.first, founded.BUILDER + f"""
             echo 'registry=[{{location="{founded.REGISTRY}", insecure=true}}]' \
                 > /etc/containers/registries.conf.d/test.conf
-            mesos deploy news --env-file=variables --registry={founded.REGISTRY}
+            flags="--project=news --registry={founded.REGISTRY}"
+            mesos deploy news $flags --env-file=variables
             sed -i /report:/,/x-schedule/d news/compose.yaml
-            mesos deploy news --remove-orphans
+            mesos deploy news $flags --remove-orphans
             mesos volume unschedule /shop/rows
             mesos settings unset master.block_cloud_metadata \
                 marathon.yield_http_port""")
