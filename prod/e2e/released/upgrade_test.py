@@ -183,7 +183,8 @@ class UpgradeTest(unittest.TestCase):
                 marathon.yield_http_port""")
         eventually(self.assert_idle)
         for host in self.hosts.values():
-            mem = founded.ask(host, 5051, "/state")["resources"]["mem"]
+            mem = re.search(host.name + r" .*?/.*?/(\d+)",  # MEM follows CPUS.
+                            host.mesos("agents"))[1]
             host.run(f"""cd /etc/mesos-agent; rm offer_up_to_host_reserve
                 mkdir -p resources; echo {mem} > resources/mem""")
         self.downgrade(OLDER, "3.2")
