@@ -45,6 +45,12 @@ std::string AdviceToRestore(const client::VolumeRecord& volume,
       volume.last_backup, " or a later one");
 }
 
+Obstacles ObstaclesOfCopy(const client::VolumeRecord& volume) {
+  return {.silent_host = volume.host_silent,
+          .transfer_runs = !volume.running_transfer_of.empty(),
+          .just_failed = !volume.failed_restore_of.empty()};
+}
+
 std::string AdviceToSalvage(const Obstacles& found, const std::string& id,
                             const std::string& copy) {
   std::string advice =
@@ -127,10 +133,7 @@ std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
     found.reporter = DiskReporter(volume);
     return found;
   };
-  const Obstacles obstacles = {
-      .silent_host = volume.host_silent,
-      .transfer_runs = !volume.running_transfer_of.empty(),
-      .just_failed = !volume.failed_restore_of.empty()};
+  const Obstacles obstacles = ObstaclesOfCopy(volume);
   if (volume.later_writes) {
     return problem("volume_diverged",
                    absl::StrCat("a copy of ", id, " on ", volume.host,
