@@ -13,8 +13,9 @@ from prod.e2e.harness import rights
 from prod.e2e.harness.harness import await_true, free_base_port
 from prod.e2e.tasks.task_cluster import AWAIT_GO, TaskTest, health_check, task
 
-# Also records who runs the check, and where.
-CHECK = "(id -u; cat /proc/self/cgroup) > new; mv new check; test ! -e sick"
+# Also records who runs the check, and where. The last check of a killed agent
+# may overlap the first of its stand-in, so each writes a file of its own.
+CHECK = "(id -u; cat /proc/self/cgroup) > $$ && mv $$ check; test ! -e sick"
 SERVE = "(id -u; cat /proc/self/cgroup) > task; echo $$ > pid; " + AWAIT_GO
 
 
