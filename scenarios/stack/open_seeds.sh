@@ -7,7 +7,7 @@ status=0
 while read -r line; do
   echo "$line" >"$TEST_TMPDIR/seed"
   report=$("$1" --seeds_file="$TEST_TMPDIR/seed" 2>&1) || true
-  [[ $report != *"it is not true that ${line#*# }"* ]] || continue
+  [[ $report != *"failed with seed"*"${line#*# }"* ]] || continue
   echo "$report"
   echo "This run no longer fails as expected. If its fault is fixed, move it to"
   echo "seeds.txt and turn its input on; otherwise find another seed."

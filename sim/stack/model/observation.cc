@@ -328,10 +328,17 @@ bool HasWriter(Model& m, const Volume& volume) {
 bool Inspect(Model& m, Volume& volume) {
   if (HasWriter(m, volume)) return true;
   const size_t findings = volume.found.size();
-  for (const json::Value& copy : m.Copies(volume.name)) {
+  std::vector<json::Value> copies = m.Copies(volume.name);
+  std::erase_if(copies, [](const json::Value& copy) {
     const absl::string_view state = copy["state"].AsString();
+    return state == "replaced" || state == "incomplete";
+  });
+  for (const json::Value& copy : copies) {
+    const absl::string_view state = copy["state"].AsString();
+    // A deleted app gets this copy when it is deployed again.
+    const bool is_kept = state == "kept" && copies.size() == 1;
     const auto row = m.data.RowOfCopy(copy);
-    if ((state != "in-use" && state != "idle") || !row ||
+    if ((state != "in-use" && state != "idle" && !is_kept) || !row ||
         volume.found.size() > findings)
       continue;
     m.data.Check(volume, *row, "the user");

@@ -92,6 +92,7 @@ std::string CompareProblems(Model& m) {
       if (project.steady.contains(name) &&
           (lists("app_down" + subject) ||
            (lists("app_route" + subject) &&
+            !project.ReleaseOf(service).is_misrouted &&
             std::ranges::none_of(product.balancers, is_lost))))
         return "a sound service is listed: " + subject;
       for (const Instance* each : m.programs.Live(project.IdOf(name))) {
