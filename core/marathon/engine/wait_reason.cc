@@ -18,6 +18,7 @@
 #include "core/marathon/spec/service_policies.h"
 #include "core/marathon/state/obstacles.h"
 #include "core/marathon/state/shortages.h"
+#include "core/marathon/state/suspects.h"
 #include "core/problems/remedies.h"
 
 namespace quorate::marathon {
@@ -234,6 +235,16 @@ std::string HoldReason(const Workload& workload) {
   return reason;
 }
 
+std::vector<std::string> CapacityReasons(const Workload& workload) {
+  const int count = CountSuspects(workload.instances);
+  if (count == 0 || workload.AwaitsPromotion() ||
+      workload.instances.Live(Config::kCurrent) >= workload.Wanted() ||
+      !workload.deploying)
+    return {};
+  return {StrCat(InstancesAre(count),
+                 " on a silent host, and maximumOverCapacity allows no more")};
+}
+
 }  // namespace
 
 std::string RoleObstacle(const State& state, const std::string& role) {
@@ -287,6 +298,7 @@ std::string WaitReason(const State& state, const Workload& workload,
   if (const int count = instances.Count(Availability::kStopping)) {
     parts.push_back(StrCat(InstancesAre(count), " stopping"));
   }
+  if (parts.empty()) parts = CapacityReasons(workload);
   const auto& failure = workload.last_failure;
   // The removal of a host explains no wait.
   if (!parts.empty() && failure && workload.active && !failure->host_removed &&

@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 
+#include "absl/strings/match.h"
 #include "absl/strings/substitute.h"
 #include "core/http/server.h"
 #include "sim/stack/features/admin_feature.h"
@@ -106,9 +107,17 @@ class Readiness final : public AdminFeature {
         kApp, kInstances, revision);
     if (was_ready) upgrade_began_ = began;
     const std::optional<int> former = std::exchange(working_, std::nullopt);
+    const Exit exit = Mesos("deploy --force /warming.json");
     if (!is_broken) {
-      if (Succeeds("deploy --force /warming.json")) working_ = revision;
-    } else if (Mesos("deploy --force /warming.json").status.ok()) {
+      // Instances on a silent host may still run, so they count toward the
+      // capacity.
+      const bool is_full =
+          absl::StrContains(exit.message, "on a silent host") &&
+          !stack_.outages.IsClear(Path().Agents(), began);
+      ExpectSuccess(exit,
+                    path().Unless(is_full, "a silent host holds the capacity"));
+      if (exit.status.ok()) working_ = revision;
+    } else if (exit.status.ok()) {
       Fail("a release that is never ready has succeeded");
     } else {
       working_ = former;

@@ -170,6 +170,12 @@ bool ReadOutput(Model& m) {
 
 }  // namespace
 
+void DoubtEntry(Model& m, const std::string& name) {
+  for (auto& [i, exists] : m.entries) {
+    if (name == kEntries[i].word) exists.reset();
+  }
+}
+
 void CheckEntries(Model& m) {
   for (const auto& [i, exists] : m.entries) {
     if (!exists) continue;

@@ -174,6 +174,7 @@ void ReplaceLostVolumes(Model& m) {
       left = std::string(copy["name"].AsString());
       if (m.data.volumes.contains(left))
         m.data.volumes.at(left).is_scheduled = false;
+      DoubtEntry(m, left);
       m.Run("volume delete --force " + left, kAnything);
     }
     return left;

@@ -60,6 +60,8 @@ void ReplaceReplica(Model& m, Volume& volume, bool forces);
 void CheckFileSecrets(Model& m);
 void CheckKeptBackups(Model& m);
 void CheckEntries(Model& m);
+// Another step may remove the entry of that name.
+void DoubtEntry(Model& m, const std::string& name);
 // Waits until all servers can know of the last change of the account.
 void CheckLogins(Model& m);
 

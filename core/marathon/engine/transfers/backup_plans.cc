@@ -9,6 +9,7 @@
 #include "core/backup/schedule.h"
 #include "core/http/message.h"
 #include "core/marathon/engine/transfers/repository.h"
+#include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/replicas.h"
 #include "core/monitoring/exposition.h"
 #include "io/status_macros.h"
@@ -154,6 +155,8 @@ int64_t BackupPlans::LastTimeOf(const std::string& key,
 bool BackupPlans::IsOverdue(const std::string& key,
                             const VolumeSeries& series) const {
   const int64_t every = Of(key).settings().every_seconds();
+  const VolumeCopy* copy = context_.engine.state.FindVolume(key);
+  if (copy != nullptr && AwaitsImport(*copy)) return false;
   return every > 0 && !series.deleted &&
          ScheduleOfPlan(Of(key)).IsOverdue(LastTimeOf(key, series),
                                            context_.WallSeconds());
