@@ -97,6 +97,7 @@ bool RestoreCluster(Model& m) {
     return false;
   const io::Instant began = m.now();
   const Facts facts = FactsOfAll(m);
+  const auto commits = m.followed.releases;
   const auto parts = ReadBackup(m, cli::RestoreKind::kAgentsAlive);
   Volume* const volume = m.AnyVolume([](const Volume& each) {
     return each.replica == 0 && !each.is_persistent;
@@ -124,6 +125,10 @@ bool RestoreCluster(Model& m) {
   // The work that was under way is done again.
   for (Project& project : m.projects) {
     if (facts != 0) m.Disturb(project);
+  }
+  for (const auto& [number, former] : commits) {
+    Followed::Release& release = m.followed.releases.at(number);
+    release.requests += release.migrations.size() - former.migrations.size();
   }
   m.shown_events.clear();
   m.awaits_volume_lists = true;
