@@ -11,9 +11,9 @@ namespace quorate::backup {
 
 std::string CanonicalLocation(absl::string_view location) {
   absl::ConsumePrefix(&location, "local:");
-  absl::string_view backend;
+  std::string backend;  // StrJoin must not get a null view.
   if (const size_t colon = location.find(':'); colon < location.find('/')) {
-    backend = location.substr(0, colon + 1);
+    backend = std::string(location.substr(0, colon + 1));
     location.remove_prefix(colon + 1);
     absl::ConsumePrefix(&location, "http://");
     absl::ConsumePrefix(&location, "https://");
