@@ -162,7 +162,8 @@ def load_tests(loader, *_):
     source = released.check_out(released.TESTED[RELEASE],
                                 directory / RUNFILES.name)
     guides, tests = read_build_files(source)
-    manual = with_only_the_guides(source, guides)
+    # The slow test of the manual also runs the tutorial.
+    manual = with_only_the_guides(source, guides + ["docs/tutorial.md"] * SLOW)
     add_todays_outputs(source)
     adapt(source)
     fetch_downloads(source)
