@@ -474,6 +474,9 @@ void ServiceWatch::Judge(const std::string& id) {
                       service))
       pending.push_back(&each);
   }
+  // An instance that has just become ready has yet to be probed.
+  if (!service.balancers.empty())
+    service.balancers = routes_.Observe(*workload);
   // A stored failure must not keep the clock of the present cause from running.
   service.stored_failure = ServiceCause::kNone;
   const ServiceVerdict verdict = JudgeService(service);
