@@ -590,6 +590,16 @@ bool CancelTransfer(Model& m) {
   return false;
 }
 
+// The last command was not awaited, and its replica runs until its connections
+// have ended.
+void ExpectLateEnd(Model& m, const Instance* replica) {
+  if (m.was_refused) return;
+  m.ProjectOf(replica->app).halfway.insert(NameOf(replica->app));
+  m.Obstruct(0, [&m, replica] {
+    m.stack.world.RunUntil([&] { return replica->ended.has_value(); }, 90s);
+  });
+}
+
 // The other replicas have no cause to end.
 bool RestartReplica(Model& m) {
   const Volume* const volume = m.AnyVolume([](const Volume& each) {
@@ -606,8 +616,10 @@ bool RestartReplica(Model& m) {
   if (!m.Completes("restart " + volume->name + AnyForce(m),
                    facts | If((facts & (kDeploying | kNotRunning)) != 0 ||
                                   !m.IsInTouch(*former->host),
-                              kMissing)))
+                              kMissing))) {
+    ExpectLateEnd(m, former);
     return true;
+  }
   m.checks.Always("after exit status 0, a replica has restarted",
                   volume->writer != former, volume->name);
   for (const Instance* each : before)
@@ -659,13 +671,7 @@ void ReplaceReplica(Model& m, Volume& volume, bool forces) {
   if (!CompletesOn(m, volume, before,
                    "replace " + volume.name + (forces ? " --force" : ""),
                    facts)) {
-    if (m.was_refused) return;
-    // The old process runs until its connections have ended.
-    m.ProjectOf(volume.app).halfway.insert(NameOf(volume.app));
-    m.Obstruct(0, [&m, old = before.writer] {
-      m.stack.world.RunUntil([&] { return old->ended.has_value(); }, 90s);
-    });
-    return;
+    return ExpectLateEnd(m, before.writer);
   }
   m.checks.Always("a replaced replica starts empty",
                   HasFound(volume, findings, {0}), volume.name);
