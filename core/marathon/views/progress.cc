@@ -221,6 +221,22 @@ void PutAddresses(const Engine& engine, const Workload& workload,
   out.PutIfSet("answersAt", addresses);
 }
 
+int64_t CountOutdated(const Workload& workload, const RunSpecPtr& spec,
+                      const std::vector<const Instance*>& instances) {
+  // An agent that a deployment has skipped catches up when it is back.
+  if (workload.agents && workload.HasCompleted() &&
+      workload.deployment_id.empty())
+    return 0;
+  // An instance on a silent host no longer counts once it has been replaced.
+  const bool is_whole =
+      workload.instances.Live(Config::kCurrent) >= workload.Wanted();
+  return std::ranges::count_if(instances, [&](const Instance* each) {
+    if (is_whole && each->inactive) return false;
+    return !spec ||
+           each->spec->last_config_change_at != spec->last_config_change_at;
+  });
+}
+
 }  // namespace
 
 void WriteSummary(const Engine& engine, const Workload& workload,
@@ -242,16 +258,7 @@ void WriteSummary(const Engine& engine, const Workload& workload,
     out.Put("cpus", resources.cpus).Put("mem", resources.mem);
   }
   PutKnownCounts(instances, out);
-  // An agent that a deployment has skipped catches up when it is back.
-  const bool catches_up = workload.agents && workload.HasCompleted() &&
-                          workload.deployment_id.empty();
-  out.Put("outdated",
-          catches_up
-              ? 0
-              : std::ranges::count_if(instances, [&](const Instance* instance) {
-                  return !spec || instance->spec->last_config_change_at !=
-                                      spec->last_config_change_at;
-                }));
+  out.Put("outdated", CountOutdated(workload, spec, instances));
   out.PutIfSet("deploymentId", workload.deployment_id);
   if (spec && PoliciesOf(*spec).has_time_to_settle) {
     out.Put("unsettled", CountUnsettled(engine, workload, instances));
