@@ -70,6 +70,8 @@ bool AwaitsReadiness(const Workload& workload, const RunSpec& spec) {
   if (RunsOnce(spec)) return false;
   if (workload.deploying && (workload.verifying || NeedsReadiness(spec)))
     return true;
+  // The first moment of a process proves no definition.
+  if (!workload.deploying && workload.service_record.unproven) return true;
   return (workload.instances.Count(Availability::kLeaving) > 0 ||
           !workload.vacated.empty() || HasReplicaVolumes(spec)) &&
          (NeedsReadiness(spec) || !HasHealthChecks(spec) ||
