@@ -61,6 +61,14 @@ ListedProblems ListProblems(Model& m) {
   return all;
 }
 
+bool RunsOutdated(Model& m, const Project& project, const std::string& name) {
+  const Service& service = project.state.at(name);
+  return std::ranges::any_of(
+      m.stack.instances.Running(project.IdOf(name)), [&](const Instance* each) {
+        return each->revision != project.ReleaseOf(service).container;
+      });
+}
+
 std::string CompareProblems(Model& m) {
   const ListedProblems listed = ListProblems(m);
   const auto lists = [&](const std::string& part) {
@@ -104,12 +112,7 @@ std::string CompareProblems(Model& m) {
           return "a changed file is not listed: " + subject;
       }
       const Defect defect = project.ContainerOf(service).defect;
-      const bool has_outdated = std::ranges::any_of(
-          m.stack.instances.Running(project.IdOf(name)),
-          [&](const Instance* each) {
-            return each->revision != project.ReleaseOf(service).container;
-          });
-      if (service.replicas > 0 && !has_outdated &&
+      if (service.replicas > 0 && !RunsOutdated(m, project, name) &&
           (EndsProcess(defect) || FailsCheck(defect)) && !lists(subject))
         return "a failing service is not listed: " + subject;
     }
