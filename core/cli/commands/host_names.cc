@@ -56,8 +56,12 @@ problems::Obstacles ObstaclesOfAgent(Session& session,
   if (agent_id.empty() || session.json() || !session.HasMaster()) return {};
   const auto list = session.AskMaster<client::AgentList>(
       {.target = "/slaves?slave_id=" + http::PercentEncode(agent_id)});
-  return {.silent_host = list.ok() && (list->agents.empty() ||
-                                       list->agents.front().is_disconnected())};
+  if (!list.ok()) return {};
+  if (!list->agents.empty())
+    return {.silent_host = list->agents.front().is_disconnected()};
+  // The master at the default port may not be that of a named framework.
+  return {.silent_host =
+              !session.servers().master.empty() || session.guesses()};
 }
 
 std::string TaskSentence(Session& session, TaskSummary task) {

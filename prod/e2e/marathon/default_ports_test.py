@@ -39,10 +39,13 @@ class OtherMarathon(http.server.BaseHTTPRequestHandler):
 class DefaultPortsTest(unittest.TestCase):
     def setUp(self):
         self.folder = new_folder()
+        self.start_cluster(5050, 8081)
+
+    def start_cluster(self, base_port, marathon_port):
         cluster = local.LocalCluster(
-            self.folder / "cluster", RUNFILES / "prod",
-            local.Layout(masters=1, agents=1, base_port=5050,
-                         marathon_port=8081),
+            new_folder(), RUNFILES / "prod",
+            local.Layout(masters=1, agents=1, base_port=base_port,
+                         marathon_port=marathon_port),
             with_frameworks=("marathon",))
         self.addCleanup(cluster.down)
         cluster.up()
@@ -50,6 +53,15 @@ class DefaultPortsTest(unittest.TestCase):
     def ask(self, line, variables, stdin=""):
         return Client(inherit=False)(line, status=None, stdin=stdin,
                                      HOME=self.folder, **variables)
+
+    def test_another_clusters_master_does_not_make_a_host_silent(self):
+        self.start_cluster(6050, 8082)
+        other = {"MARATHON_URL": f"http://{HOST}:8082"}
+        self.ask("deploy - --detach --no-verify", other,
+                 {"id": "bad", "cmd": "false"})
+        await_true("the task has failed",
+                   lambda: "last failed" in self.ask("why /bad", other))
+        self.assertIn("shows its output", self.ask("why /bad", other))
 
     def test_what_is_not_named_is_at_its_default_port(self):
         task = subprocess.Popen(
