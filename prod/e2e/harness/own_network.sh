@@ -13,7 +13,7 @@ set -euo pipefail
 shopt -s nullglob
 installed=(/etc/{,default/}{mesos,marathon,chronos}*)
 
-if [ "$1" = --inside ]; then
+hide_installed() {
   for path in "${installed[@]}"; do
     if [ -d "$path" ]; then
       mount -n -t tmpfs -o mode=755 none "$path"
@@ -21,6 +21,13 @@ if [ "$1" = --inside ]; then
       mount -n --bind /dev/null "$path"
     fi
   done
+}
+
+if [ "$1" = --hide ]; then
+  hide_installed
+  exec "${@:2}"
+elif [ "$1" = --inside ]; then
+  hide_installed
   ip link set lo up
   # Programs listen on the address of the host's name by default.
   for address in $2; do ip address add "$address/32" dev lo; done
@@ -39,5 +46,13 @@ if reason=$("${unshare[@]}" ip link set lo up 2>&1); then
   exec "${unshare[@]}" "$0" --inside "$addresses" "$@"
 fi
 [ "$1" != --probe ] || exit 1
+if [ ${#installed[@]} != 0 ]; then
+  if ! unshare --mount true; then
+    echo "Without a namespace, this test could use the cluster of ${installed[0]}." \
+      "Run it as root with CAP_SYS_ADMIN, or on a machine without those settings." >&2
+    exit 1
+  fi
+  set -- unshare --mount "$0" --hide "$@"
+fi
 echo "No network namespace ($reason); waiting for the other tests." >&2
 exec flock --close "/tmp/quorate-process-tests-$(id -u).lock" "$@"

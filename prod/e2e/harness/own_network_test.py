@@ -28,13 +28,24 @@ class OwnNetworkTest(unittest.TestCase):
         done = subprocess.run([SCRIPT, "sh", "-c", "exit 7"])
         self.assertEqual(done.returncode, 7)
 
-    @rights.needs("mounts")
-    def test_the_settings_of_an_installed_agent_are_hidden(self):
-        private = ["unshare", "--mount", "sh", "-ec"]
-        output = subprocess.check_output([*private, f"""
+    def read_settings(self, capabilities):
+        """Reads installed settings inside the script, and then outside."""
+        return subprocess.run(["unshare", "--mount", "sh", "-ec", f"""
             mount -n -t tmpfs none /etc/default
             mkdir /etc/default/mesos.d
             echo kept | tee /etc/default/mesos > /etc/default/mesos.d/master
-            {SCRIPT} sh -ec 'cat /etc/default/mesos; ls /etc/default/mesos.d'
-            cat /etc/default/mesos"""])
-        self.assertEqual(output, b"kept\n")
+            setpriv --inh-caps=-all --bounding-set={capabilities} {SCRIPT} \
+                sh -ec 'cat /etc/default/mesos; ls /etc/default/mesos.d'
+            cat /etc/default/mesos"""], capture_output=True, text=True)
+
+    @rights.needs("mounts")
+    def test_the_settings_of_an_installed_agent_are_hidden(self):
+        for capabilities in "+sys_admin", "-net_admin":
+            done = self.read_settings(capabilities)
+            self.assertEqual(done.stdout, "kept\n", done.stderr)
+
+    @rights.needs("mounts")
+    def test_settings_that_cannot_be_hidden_stop_the_command(self):
+        done = self.read_settings("-sys_admin")
+        self.assertEqual((done.returncode, done.stdout), (1, ""))
+        self.assertIn("could use the cluster of /etc/", done.stderr)
