@@ -1,8 +1,10 @@
 // Each case runs in a new network namespace, whose only link leads nowhere.
 
+#include <linux/capability.h>
 #include <netinet/in.h>
 #include <sched.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 
 #include <cstdio>
 #include <memory>
@@ -92,8 +94,16 @@ class LinuxHost final : public ContractHost {
   const std::unique_ptr<io::HostNetwork> network_;
 };
 
+constexpr char kNeeds[] = "this needs root with CAP_NET_ADMIN";
+
+// In a container, root may be able to create a namespace but not to set it up.
+bool EnterNewNetwork() {
+  return prctl(PR_CAPBSET_READ, CAP_NET_ADMIN) == 1 &&
+         unshare(CLONE_NEWNET) == 0;
+}
+
 std::unique_ptr<ContractHost> NewLinuxHost() {
-  if (unshare(CLONE_NEWNET) != 0) return nullptr;
+  if (!EnterNewNetwork()) return nullptr;
   return std::make_unique<LinuxHost>();
 }
 
@@ -134,7 +144,7 @@ void PublishUdpPort9(ContractHost& host) {
 }
 
 TEST(LinuxHostNetwork, APublishedUdpPortHidesAProgramThatIsNotSpared) {
-  if (unshare(CLONE_NEWNET) != 0) GTEST_SKIP() << "this needs root";
+  if (!EnterNewNetwork()) GTEST_SKIP() << kNeeds;
   LinuxHost host(/*spares_udp_ports=*/false);
   const prod::UniqueFd server = ListenOnUdpPort9();
   PublishUdpPort9(host);
@@ -147,7 +157,7 @@ TEST(LinuxHostNetwork, APublishedUdpPortHidesAProgramThatIsNotSpared) {
 
 TEST(LinuxHostNetwork, AProgramOfTheHostKeepsAPublishedUdpPort) {
   const auto host = NewLinuxHost();
-  if (host == nullptr) GTEST_SKIP() << "this needs root";
+  if (host == nullptr) GTEST_SKIP() << kNeeds;
   prod::UniqueFd server = ListenOnUdpPort9();
   PublishUdpPort9(*host);
   EXPECT_TRUE(host->BackendsOf(ContractHost::kAddress).empty());
@@ -162,7 +172,7 @@ TEST(LinuxHostNetwork, AProgramOfTheHostKeepsAPublishedUdpPort) {
 
 TEST(LinuxHostNetwork, ABridgePortMayRouteButNotToTheMetadataService) {
   const auto host = NewLinuxHost();
-  if (host == nullptr) GTEST_SKIP() << "this needs root";
+  if (host == nullptr) GTEST_SKIP() << kNeeds;
   HostPlan plan;
   plan.KeepFromMetadata("a", {*ParseAddress("10.9.0.2")});
   plan.GuardBridgePorts("a", {{"port2", *ParseAddress("10.9.0.2")},
@@ -187,7 +197,7 @@ TEST(LinuxHostNetwork, ABridgePortMayRouteButNotToTheMetadataService) {
 }
 
 TEST(LinuxHostNetwork, NamesAMissingResolver) {
-  if (unshare(CLONE_NEWNET) != 0) GTEST_SKIP() << "this needs root";
+  if (!EnterNewNetwork()) GTEST_SKIP() << kNeeds;
   prod::EventLoop loop;
   const std::string directory = NewDirectory();
   WordsFrom(absl::Substitute("echo >$0/settings", directory));
@@ -201,7 +211,7 @@ TEST(LinuxHostNetwork, NamesAMissingResolver) {
 }
 
 TEST(LinuxHostNetwork, AnnouncesOnlyLaterChangesOfTheRules) {
-  if (unshare(CLONE_NEWNET) != 0) GTEST_SKIP() << "this needs root";
+  if (!EnterNewNetwork()) GTEST_SKIP() << kNeeds;
   prod::EventLoop loop;
   const auto network = prod::NewLinuxHostNetwork(&loop, NewDirectory(), "prod");
   const auto run_briefly = [&loop] {

@@ -9,7 +9,10 @@ import tempfile
 import threading
 import unittest
 
-MEMBERS = [f"127.0.0.1:{port}" for port in (8001, 8002, 8003)]
+from prod.e2e.harness.harness import free_base_port
+
+PORTS = [free_base_port(1) for _ in range(3)]
+MEMBERS = [f"127.0.0.1:{port}" for port in PORTS]
 
 
 class Patroni(http.server.BaseHTTPRequestHandler):
@@ -46,13 +49,13 @@ class AwaitPeersTest(unittest.TestCase):
     def test_two_empty_members_wait_for_the_one_with_data(self):
         first, second = self.start(0), self.start(1)
         self.assert_waits(first, f"'empty', '{MEMBERS[2]}': 'no answer")
-        survivor = self.patroni(8003, "replica")
+        survivor = self.patroni(PORTS[2], "replica")
         self.assert_waits(first, "has data")
         survivor.role = "master"
         self.assertEqual((first.wait(60), second.wait(60)), (0, 0))
 
     def test_empty_members_found_a_database(self):
-        for port in 8002, 8003:
+        for port in PORTS[1:]:
             self.patroni(port, "uninitialized")
         self.assertEqual(self.start(0).wait(60), 0)
 

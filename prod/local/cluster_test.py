@@ -20,8 +20,10 @@ class LayoutTest(unittest.TestCase):
         self.folder = pathlib.Path(folder.name)
 
     def choose(self, *arguments):
-        return cluster.chosen_layout(cluster.parse_arguments(
-            ["--folder=%s" % self.folder, "up", *arguments]))
+        # A cluster from `./dev up` may have the default ports.
+        with mock.patch.object(cluster, "port_is_free", return_value=True):
+            return cluster.chosen_layout(cluster.parse_arguments(
+                ["--folder=%s" % self.folder, "up", *arguments]))
 
     def test_ports_alternate(self):
         layout = cluster.Layout()
