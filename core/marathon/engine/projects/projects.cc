@@ -426,12 +426,16 @@ absl::Status Projects::Load(const store::State& stored) {
 }
 
 void Projects::Recover() {
-  for (const auto& [id, spec] : context_.state.catalog.specs())
-    projects_.try_emplace(ProjectOf(spec));
+  // A project in its first deployments has no version either, but a record.
+  std::set<std::string> unrecorded;
+  for (const auto& [id, spec] : context_.state.catalog.specs()) {
+    if (projects_.try_emplace(ProjectOf(spec)).second)
+      unrecorded.insert(ProjectOf(spec));
+  }
   projects_.erase("");
   for (auto& [id, project] : projects_) {
     due_[id] = false;
-    if (!project.versions.empty()) continue;
+    if (!unrecorded.contains(id)) continue;
     Catalog::Specs services = ServicesBeforeDeployments(context_.state, id);
     if (HasNoInstances(services)) continue;
     AddVersion(id, std::move(services), false);
