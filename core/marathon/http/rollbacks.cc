@@ -89,9 +89,10 @@ Catalog::Specs RestoredServices(const Call& call, const Project& project,
 }
 
 // Whether a definition of a service is known to be part of no version that has
-// worked. Nothing is known of the time before the oldest version that is kept.
-bool HasNeverWorked(const Call& call, const RunSpec& spec,
-                    const Project& project) {
+// worked and that no rollback of the project has left. Nothing is known of the
+// time before the oldest version that is kept.
+bool IsInNoGoodVersion(const Call& call, const RunSpec& spec,
+                       const Project& project) {
   if (project.versions.empty()) return false;
   const auto& [first, oldest] = *project.versions.begin();
   const bool knows_all =
@@ -100,8 +101,10 @@ bool HasNeverWorked(const Call& call, const RunSpec& spec,
                         spec.version < oldest.services.at(spec.id)->version;
   return (knows_all || !is_older) &&
          std::ranges::none_of(project.versions, [&](const auto& each) {
-           const ProjectVersion& version = each.second;
-           return !version.interrupted && version.services.contains(spec.id) &&
+           const auto& [number, version] = each;
+           const bool is_left = project.current > 0 && number > project.current;
+           return !version.interrupted && !is_left &&
+                  version.services.contains(spec.id) &&
                   !ConfigDiffers(*version.services.at(spec.id), spec);
          });
 }
@@ -113,7 +116,7 @@ RunSpecPtr PreviousDefinition(const Call& call, const RunSpecPtr& spec) {
   // A file may have returned to the present definition after a failure.
   for (size_t left = workload.versions.size(); target && left > 0; --left) {
     if (ConfigDiffers(*target, *spec) &&
-        !HasNeverWorked(call, *target, project))
+        !IsInNoGoodVersion(call, *target, project))
       return target;
     target = RollbackTargetOf(workload, *target);
   }
