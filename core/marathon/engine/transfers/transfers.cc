@@ -307,8 +307,15 @@ void Transfers::Begin(records::Transfer& record) {
         backup::CheckWritable(trial_, record.settings().repository());
     if (!writable.ok()) return Finish(record, writable);
     const bool is_known = record.settings().repository() == known.repository();
+    // An inherited schedule may have ended before its first backup.
+    const bool is_unused =
+        known.every_seconds() == 0 &&
+        std::ranges::none_of(plan.series(), [](const auto& each) {
+          return each.has_last_success() || !each.backups().empty();
+        });
     record.set_creates_repository(
-        !is_known || (plan.has_scope() && !history.has_last_success()));
+        !is_known || is_unused ||
+        (plan.has_scope() && !history.has_last_success()));
     record.set_needs_neighbor(is_known &&
                               (record.scheduled() || record.single()));
     record.set_untimely(plans_.IsUntimely(record));
