@@ -43,8 +43,16 @@ _DROPPED_WITH_VALUE = {"-MF", "-o", "-c", "-include-pch", "-isysroot",
 _LINE_MARKER = re.compile(r'^#line 1 "(.*)"$', re.MULTILINE)
 # Most of the time would go into these. They are precompiled, but only for
 # files that include them anyway.
-_HEAVY = ("absl/status/statusor.h", "core/api/mesos.pb.h",
-          "core/api/master.pb.h", "core/log/paxos/log.pb.h", "gtest/gtest.h")
+_HEAVY = ("absl/status/statusor.h", "google/protobuf/message.h",
+          "core/api/mesos.pb.h", "core/api/master.pb.h",
+          "core/api/scheduler.pb.h", "core/registry/registry.pb.h",
+          "core/log/paxos/log.pb.h", "gtest/gtest.h")
+# These come with any of them.
+_COMMON = ("absl/strings/match.h", "absl/strings/numbers.h",
+           "absl/strings/str_cat.h", "absl/strings/str_join.h",
+           "absl/strings/str_split.h", "algorithm", "chrono", "deque",
+           "functional", "glog/logging.h", "list", "map", "memory", "optional",
+           "set", "variant", "vector")
 
 
 def output_of(*command):
@@ -144,12 +152,17 @@ class Sources:
 
 
 def precompile(headers, flags, path):
-    """Returns the flags with which a file begins with these headers."""
-    path.write_text("".join('#include "%s"\n' % name for name in headers),
-                    encoding="utf-8")
+    """Returns the flags with which a file begins with these headers.
+
+    Their functions get no bodies, which halves the time of a check.
+    """
+    path.write_text(
+        "".join('#include "%s"\n' % name for name in _COMMON + headers),
+        encoding="utf-8")
     compiled = str(path) + ".pch"
     output_of(COMPILER, "-x", "c++-header", "-fpch-instantiate-templates",
-              *flags, str(path), "-o", compiled)
+              "-Xclang", "-skip-function-bodies", *flags, str(path), "-o",
+              compiled)
     return flags + ("-include-pch", compiled)
 
 
@@ -187,13 +200,20 @@ def with_source_lines(report: str, unit: str) -> str:
     return re.sub(rf"\S*{re.escape(unit)}:(\d+)", position, report)
 
 
-def check(name, flags):
-    """(name, what clang-tidy says or "", seconds)."""
+def check(name, *attempts):
+    """(name, what clang-tidy says or "", seconds).
+
+    Each attempt is a list of flags. Without the libraries' bodies, a function
+    that only a template calls seems unused, so the last attempt decides.
+    """
     start = time.monotonic()
-    result = subprocess.run(
-        [TOOL, "--quiet", "--use-color=false", name, "--", *flags],
-        check=False, text=True, stdout=subprocess.PIPE,
-        stderr=subprocess.PIPE)
+    for flags in dict.fromkeys(attempts):
+        result = subprocess.run(
+            [TOOL, "--quiet", "--use-color=false", name, "--", *flags],
+            check=False, text=True, stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE)
+        if not result.returncode:
+            break
     said = ""
     if result.returncode:
         said = (result.stdout.strip() or result.stderr.strip() or
@@ -221,7 +241,8 @@ def run(flags, read_sources):
             concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         todo = with_precompiled_headers({name: flags[name] for name in names},
                                         sources, pathlib.Path(folder), pool)
-        results = pool.map(check, todo.keys(), todo.values())
+        results = pool.map(check, todo.keys(), todo.values(),
+                           map(flags.get, todo))
         for number, (name, said, seconds) in enumerate(results, 1):
             print("[%d/%d] %s %.1f s" % (number, len(todo), name, seconds),
                   flush=True)
