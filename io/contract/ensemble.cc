@@ -1,3 +1,4 @@
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -8,6 +9,7 @@
 #include "io/contract/coordination_client.h"
 #include "io/contract/suites.h"
 #include "io/coordination.h"
+#include "io/urgent_session.h"
 
 namespace quorate::io::contract {
 namespace {
@@ -214,6 +216,54 @@ TEST_P(EnsembleContract, ASessionThatDiesWithItsServerExpires) {
   }
   ASSERT_TRUE(Await([&] { return changed; }));
   EXPECT_EQ(Read(other, "/e").status().code(), StatusCode::kNotFound);
+}
+
+TEST_P(EnsembleContract, APausedServerIsLeftForAnother) {
+  Client other(world(), 1);
+  other.AwaitConnected();
+  ASSERT_TRUE(other.Create("/n").ok());
+  const int paused = world().CoordinationFollower();
+  if (paused < 0) GTEST_SKIP();
+  Client bound = ClientOf(world(), 0, {paused});
+  bound.AwaitConnected();
+  Client urgent(world(), 0);
+  Prioritize(urgent.session());
+  urgent.AwaitConnected();
+
+  world().PauseCoordinationServer(paused);
+  std::optional<StatusCode> answer;
+  bound.session().Set("/n", "bound", -1,
+                      [&](const auto& status) { answer = status.code(); });
+  Write(urgent, "/n", "urgent");
+  Client late = ClientOf(world(), 0, {paused, (paused + 1) % kServers});
+  Write(late, "/n", "late");
+  EXPECT_FALSE(urgent.expired);
+  EXPECT_NE(answer, StatusCode::kOk);
+  world().StartCoordinationServer(paused);
+  ASSERT_TRUE(Await([&] { return answer.has_value(); }));
+}
+
+TEST_P(EnsembleContract, AReinstalledServerHasATreeOfItsOwn) {
+  Client client(world(), 0);
+  client.AwaitConnected();
+  ASSERT_TRUE(client.Create("/ours").ok());
+  EXPECT_NE(client.Get("/zookeeper/config")->data, "");
+  const int alone = world().CoordinationFollower();
+  if (alone < 0) GTEST_SKIP();
+
+  world().ReinstallCoordinationServer(alone);
+  Client stranger = ClientOf(world(), 1, {alone});
+  EXPECT_EQ(Read(stranger, "/zookeeper/config")->data, "");
+  EXPECT_EQ(Read(stranger, "/ours").status().code(), StatusCode::kNotFound);
+  ASSERT_TRUE(stranger.Create("/theirs").ok());
+  // An open session stays with its ensemble.
+  Write(client, "/ours", "x");
+  EXPECT_EQ(Read(client, "/theirs").status().code(), StatusCode::kNotFound);
+
+  world().StartCoordinationServer(alone);
+  ASSERT_TRUE(Await([&] { return stranger.expired; }));
+  Client back = ClientOf(world(), 1, {alone});
+  EXPECT_EQ(Read(back, "/ours")->data, "x");
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "io/connection_refusal.h"
 #include "io/contract/suites.h"
 
 namespace quorate::io::contract {
@@ -228,6 +229,7 @@ TEST_P(NetworkContract, ConnectFailsWithoutAListener) {
   EXPECT_FALSE(status.has_value()) << "called from inside Connect";
   ASSERT_TRUE(Await([&] { return status.has_value(); }));
   EXPECT_EQ(status->code(), StatusCode::kUnavailable) << *status;
+  EXPECT_TRUE(IsConnectionRefused(*status)) << *status;
 }
 
 TEST_P(NetworkContract, AConnectorThatGoesAwayIsSilent) {

@@ -60,6 +60,13 @@ class ContractWorld {
   // its disk. Initially all servers run.
   virtual void StopCoordinationServer(int server) = 0;
   virtual void StartCoordinationServer(int server) = 0;
+  // Returns a server that does not lead, or -1 in a world that lacks the next
+  // two faults. StartCoordinationServer undoes either.
+  virtual int CoordinationFollower() { return -1; }
+  // The server still accepts connections, but answers nothing.
+  virtual void PauseCoordinationServer(int /*server*/) {}
+  // The server restarts without its data and its peers.
+  virtual void ReinstallCoordinationServer(int /*server*/) {}
 };
 
 using ContractWorldFactory = std::unique_ptr<ContractWorld> (*)();

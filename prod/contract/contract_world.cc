@@ -168,6 +168,13 @@ class World final : public io::contract::ContractWorld {
   void StartCoordinationServer(int server) override {
     Request("start", server);
   }
+  int CoordinationFollower() override { return Request("follower", 0); }
+  void PauseCoordinationServer(int server) override {
+    Request("pause", server);
+  }
+  void ReinstallCoordinationServer(int server) override {
+    Request("reinstall", server);
+  }
 
  private:
   struct Process {
@@ -175,8 +182,9 @@ class World final : public io::contract::ContractWorld {
   };
 
   void StartProxies();
-  // Sends a request to the process that started the servers, and waits for it.
-  static void Request(const char* verb, int server);
+  // Sends a request to the process that started the servers, and returns the
+  // number that it answers.
+  static int Request(const char* verb, int server);
 
   EventLoop loop_;
   std::string root_;
@@ -271,7 +279,7 @@ void World::StartProxies() {
   }
 }
 
-void World::Request(const char* verb, int server) {
+int World::Request(const char* verb, int server) {
   int fd = -1;
   const char* number = getenv("QUORATE_TEST_ZOOKEEPER_REQUESTS");
   CHECK(number != nullptr && absl::SimpleAtoi(number, &fd));
@@ -280,6 +288,7 @@ void World::Request(const char* verb, int server) {
          static_cast<ssize_t>(line.size()));
   char done = 0;
   PCHECK(read(fd, &done, 1) == 1);
+  return done;
 }
 
 }  // namespace

@@ -38,13 +38,22 @@ class CoordinationContractTest(unittest.TestCase):
         for line in requests.makefile():
             verb, number = line.split()
             server = self.servers[int(number)]
+            answer = 0
             if verb == "start":
-                server.launch()
+                server.rejoin()
+            elif verb == "pause":
+                server.signal(signal.SIGSTOP)
+            elif verb == "reinstall":
+                server.reinstall()
+            elif verb == "follower":
+                await_true("all serve", lambda: all(
+                    each.serves() for each in self.servers))
+                answer = self.servers.index(zookeeper.follower(self.servers))
             else:
                 with server.handle() as handle:
                     handle.signal(signal.SIGKILL)
                     handle.wait(60)
-            requests.sendall(b".")
+            requests.sendall(bytes([answer]))
 
     def test_contract(self):
         await_true("ZooKeeper serves",

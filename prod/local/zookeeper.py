@@ -5,7 +5,10 @@
 """
 
 import pathlib
+import shutil
+import signal
 import socket
+import subprocess
 
 from prod.local import processes
 
@@ -39,6 +42,7 @@ class Server(processes.Process):
         self.port = port
         self._members = members
         self._number = number
+        self._is_standalone = False
 
     def launch(self):
         """Starts it, unless it runs, with the data that it had."""
@@ -49,7 +53,8 @@ class Server(processes.Process):
         data.chmod(0o700)  # It may hold the definitions of apps and jobs.
         (data / "myid").write_text("%d\n" % self._number)
         config = self.folder / "zoo.cfg"
-        config.write_text(_CONFIG % (data, self.port) + self._members)
+        config.write_text(_CONFIG % (data, self.port)
+                          + ("" if self._is_standalone else self._members))
         self.start(
             [
                 "java",
@@ -64,8 +69,38 @@ class Server(processes.Process):
             ]
         )
 
+    def reinstall(self, is_standalone: bool = True) -> None:
+        """Restarts it without its data, and by default without its peers."""
+        if handle := self.handle():
+            with handle:
+                handle.signal(signal.SIGKILL)
+                handle.wait(60)
+        shutil.rmtree(self.folder / "data")
+        self._is_standalone = is_standalone
+        self.launch()
+
+    def rejoin(self) -> None:
+        """Undoes a stop, a SIGSTOP or `reinstall`."""
+        if self._is_standalone:
+            self.reinstall(is_standalone=False)
+        self.launch()
+        self.signal(signal.SIGCONT)
+
+    def shell(self, *commands: str) -> str:
+        """Runs the commands in one session of zkCli.sh."""
+        return subprocess.run(
+            ["java", "-XX:TieredStopAtLevel=1", "-cp", ":".join(_JARS),
+             "org.apache.zookeeper.ZooKeeperMain", "-server",
+             f"{HOST}:{self.port}", "-waitforconnection"],
+            input="\n".join([*commands, "quit\n"]), text=True, timeout=120,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout
+
     def serves(self):
         """Whether it answers clients: its port opens before that."""
+        return b"Mode:" in self.report()
+
+    def report(self) -> bytes:
+        """The answer to `srvr`, or nothing."""
         address = (HOST, self.port)
         try:
             with socket.create_connection(address, timeout=2) as connection:
@@ -73,17 +108,23 @@ class Server(processes.Process):
                 answer = b""
                 while block := connection.recv(4096):
                     answer += block
-                return b"Mode:" in answer
+                return answer
         except OSError:
-            return False
+            return b""
 
 
-def ensemble(folder, base_port, size):
+def follower(servers: list[Server]) -> Server:
+    return next(server for server in servers
+                if b"Mode: follower" in server.report())
+
+
+def ensemble(folder, base_port, size, settings=""):
     """That many servers, which take three ports each from base_port on.
 
-    Clients connect to the first `size` of them.
+    Clients connect to the first `size` of them. `settings` are further lines
+    of their zoo.cfg.
     """
-    members = "".join(
+    members = settings + "".join(
         "server.%d=%s:%d:%d\n"
         % (i + 1, HOST, base_port + size + i, base_port + 2 * size + i)
         for i in range(size)

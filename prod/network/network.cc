@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "io/connection_refusal.h"
 #include "io/status_macros.h"
 #include "io/transport/transport.h"
 #include "prod/network/resolver.h"
@@ -190,8 +191,10 @@ class TcpConnector final : public io::Connector {
 
   // Whatever the kernel says here, trying again later may help.
   absl::Status Unreachable(int error) const {
-    return absl::UnavailableError(
-        absl::StrCat(to_.ToString(), ": ", strerror(error)));
+    const std::string message =
+        absl::StrCat(to_.ToString(), ": ", strerror(error));
+    return error == ECONNREFUSED ? io::ConnectionRefusedError(message)
+                                 : absl::UnavailableError(message);
   }
 
   void OnDone() {

@@ -1,14 +1,16 @@
 #include "prod/zookeeper/coordination.h"
 
+#include <fcntl.h>
 #include <glog/logging.h>
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <zookeeper/zookeeper.h>
 
 #include <algorithm>
 #include <climits>
 #include <deque>
+#include <future>
 #include <iterator>
 #include <map>
 #include <utility>
@@ -18,7 +20,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "io/status_macros.h"
+#include "io/urgent_session.h"
 #include "prod/runtime/posix.h"
+#include "prod/zookeeper/errors.h"
+#include "prod/zookeeper/server_memory.h"
 
 namespace quorate::prod {
 namespace {
@@ -29,11 +34,16 @@ using std::chrono::milliseconds;
 constexpr size_t kMaxDataBytes = 1'000'000;
 // After a failure that the client cannot wait out by itself.
 constexpr io::Duration kRetryDelay = milliseconds(500);
-// The client waits two thirds of the session timeout for a silent server. A new
-// session tries the next one after these times instead. They are few and grow
-// fast, because an ensemble that is only slow loses each of them.
-constexpr io::Duration kAttemptTimeouts[] = {milliseconds(750),
-                                             std::chrono::seconds(3)};
+// A session leaves a silent server after these times, and then as the client
+// would. They are few and grow fast, because an ensemble that is only slow
+// loses each of them. They begin anew after kSilenceMemory.
+constexpr io::Duration kSilenceLimits[] = {io::kServerSilence,
+                                           std::chrono::seconds(3)};
+constexpr io::Duration kSilenceMemory = std::chrono::minutes(1);
+// How long a session with several servers waits for the answer to its close.
+constexpr io::Duration kCloseTimeout = milliseconds(300);
+// Replaces the client's pause after the last server, which may be seconds.
+constexpr io::Duration kNextServerDelay = milliseconds(10);
 // A server of 3.6.0 to 3.8.0 can miss the wake-up for a request, and then
 // sleeps until the next one (ZOOKEEPER-4537). The client sends no ping
 // meanwhile, so a session that waits for this long sends a read.
@@ -44,37 +54,6 @@ constexpr io::Duration kLookUpInterval = std::chrono::seconds(2);
 // event.
 constexpr int kResolutionDelayMs = -1;
 
-absl::Status ToStatus(int code, absl::string_view path) {
-  const std::string message = absl::StrCat(path, ": ", zerror(code));
-  switch (code) {
-    case ZOK:
-      return absl::OkStatus();
-    case ZNONODE:
-      return absl::NotFoundError(message);
-    case ZNODEEXISTS:
-      return absl::AlreadyExistsError(message);
-    case ZBADVERSION:
-    case ZNOTEMPTY:
-    case ZNOCHILDRENFOREPHEMERALS:
-      return absl::FailedPreconditionError(message);
-    case ZNOAUTH:
-    case ZAUTHFAILED:
-      return absl::PermissionDeniedError(message);
-    case ZBADARGUMENTS:
-    case ZINVALIDACL:
-      return absl::InvalidArgumentError(message);
-    case ZSESSIONEXPIRED:
-    case ZINVALIDSTATE:  // The client says so once the session has ended.
-      return absl::AbortedError(message);
-    case ZCONNECTIONLOSS:
-    case ZOPERATIONTIMEOUT:
-    case ZSESSIONMOVED:
-      return absl::UnavailableError(message);
-    default:
-      return absl::InternalError(message);
-  }
-}
-
 void Log(const char* line) { VLOG(1) << "zookeeper: " << line; }
 
 }  // namespace
@@ -82,16 +61,19 @@ void Log(const char* line) { VLOG(1) << "zookeeper: " << line; }
 // One session. The client's callbacks only queue what is to be delivered, and
 // that is done when the client has returned: so user code may do anything,
 // and no client function is on the stack when the session is destroyed.
-class ZooKeeperSession final : public io::CoordinationSession {
+class ZooKeeperSession final : public io::CoordinationSession,
+                               public io::UrgentSession {
  public:
   using Sessions = std::set<ZooKeeperSession*>;
 
   // The session is in `sessions` until it is destroyed.
   ZooKeeperSession(EventLoop* loop, std::shared_ptr<Resolver> resolver,
+                   std::shared_ptr<ServerMemory> memory,
                    std::shared_ptr<Sessions> sessions,
                    const io::Coordination::Options& options, Listener* listener)
       : loop_(loop),
         resolver_(std::move(resolver)),
+        memory_(std::move(memory)),
         sessions_(std::move(sessions)),
         servers_(options.servers),
         timeout_(options.session_timeout),
@@ -111,12 +93,12 @@ class ZooKeeperSession final : public io::CoordinationSession {
 
   // Notifies the server, if connected. Pending operations complete in here, but
   // the callbacks that they queue are not delivered.
-  void Close() {
-    watch_.reset();
-    state_ = State::kClosed;
-    if (client_ != nullptr) zookeeper_close(std::exchange(client_, nullptr));
-  }
+  void Close();
 
+  void Prioritize() override {
+    is_urgent_ = true;
+    TurnSoon(io::Duration::zero());
+  }
   void Create(const std::string& path, absl::string_view data,
               CreateOptions options, OnPath done) override;
   void Get(const std::string& path, OnChange watch, OnZnode done) override;
@@ -159,7 +141,7 @@ class ZooKeeperSession final : public io::CoordinationSession {
     // Also drops a watch that the server did not set.
     void Fail(int code) {
       if (watch != nullptr) session->watches_.erase(watch);
-      Finish(ToStatus(code, path));
+      Finish(session->React(code, path));
     }
   };
 
@@ -176,12 +158,15 @@ class ZooKeeperSession final : public io::CoordinationSession {
   }
   void LookUp();
   void OnLookedUp();
-  std::string Addresses() const;
   void Open();
   void Turn(int events);
   void TurnSoon(io::Duration delay);
   void UpdateInterest();
-  io::Duration LimitAttempt(int fd);
+  io::Duration LimitSilence(int interest);
+  void LeaveServer();
+  std::string Server() const { return zoo_get_current_server(client_); }
+  // Acts on the result of an operation, and returns it as a status.
+  absl::Status React(int code, absl::string_view path);
 
   void Queue(std::function<void()> delivery) {
     deliveries_.push_back(std::move(delivery));
@@ -206,6 +191,7 @@ class ZooKeeperSession final : public io::CoordinationSession {
 
   EventLoop* const loop_;
   const std::shared_ptr<Resolver> resolver_;
+  const std::shared_ptr<ServerMemory> memory_;
   const std::shared_ptr<Sessions> sessions_;
   const Resolver::Servers servers_;
   const io::Duration timeout_;
@@ -215,16 +201,21 @@ class ZooKeeperSession final : public io::CoordinationSession {
 
   Resolver::Lookup lookup_;
   io::Timer look_up_again_;
-  std::string addresses_;  // that the client has
+  std::vector<std::string> addresses_;  // that the client has
   zhandle_t* client_ = nullptr;
+  int fd_ = -1;  // The client's socket, as of the last turn.
   State state_ = State::kConnecting;
   std::optional<io::Duration> negotiated_timeout_;
   std::unique_ptr<FdWatch> watch_;
   io::Timer timer_;  // For the client's own deadlines.
-  // The latest attempt to open the session.
-  ino_t attempt_socket_ = 0;
-  io::Instant attempt_deadline_;
-  size_t late_attempts_ = 0;
+  bool is_urgent_ = false;
+  bool must_reconnect_ = false;
+  std::string server_;  // That of the latest connection.
+  // Since when the session has waited for its server without any event.
+  std::optional<io::Instant> waiting_since_;
+  size_t silences_ = 0;
+  io::Instant last_silence_;
+  io::Timer check_server_;
   size_t unanswered_ = 0;  // Operations in progress.
   io::Timer wake_server_;
   io::Timer turn_soon_;
@@ -248,7 +239,7 @@ void ZooKeeperSession::OnLookedUp() {
   look_up_again_ = loop_->RunAfter(kLookUpInterval, [this] {
     if (state_ == State::kConnecting) LookUp();
   });
-  const std::string addresses = Addresses();
+  const std::vector<std::string> addresses = resolver_->Known(servers_);
   LOG_IF_EVERY_N(WARNING, addresses.empty(), 20)
       << "cannot look up any of the ZooKeeper servers "
       << absl::StrJoin(servers_, ",") << "; trying again";
@@ -256,32 +247,49 @@ void ZooKeeperSession::OnLookedUp() {
     // The client may close its socket.
     watch_.reset();
     addresses_ = addresses;
-    zoo_set_servers(client_, addresses_.c_str());
+    zoo_set_servers(client_, memory_->ListOf(addresses_).c_str());
   }
   TurnSoon(io::Duration::zero());
 }
 
-// As far as they are known, for the client. It goes on by two after each server
-// that fails, and of an even number would never try one half: with one of them
-// twice it comes to all.
-std::string ZooKeeperSession::Addresses() const {
-  auto known = resolver_->Known(servers_);
-  if (!known.empty() && known.size() % 2 == 0) known.push_back(known.front());
-  return absl::StrJoin(known, ",");
-}
-
 void ZooKeeperSession::Open() {
-  addresses_ = Addresses();
+  addresses_ = resolver_->Known(servers_);
   if (addresses_.empty()) return;
   const int timeout_ms = static_cast<int>(
       std::chrono::duration_cast<milliseconds>(timeout_).count());
-  client_ = zookeeper_init2(addresses_.c_str(), &OnSession, timeout_ms, nullptr,
-                            this, 0, &Log);
+  zoo_deterministic_conn_order(1);
+  client_ = zookeeper_init2(memory_->ListOf(addresses_).c_str(), &OnSession,
+                            timeout_ms, nullptr, this, 0, &Log);
   if (client_ == nullptr) return;
   zoo_set_servers_resolution_delay(client_, kResolutionDelayMs);
   if (credentials_.empty()) return;
   zoo_add_auth(client_, "digest", credentials_.data(),
                static_cast<int>(credentials_.size()), &OnAuthenticated, this);
+}
+
+// The client would wait 1.5 s for a silent server. Ending the socket's input
+// ends that wait, and still lets the request go out.
+void ZooKeeperSession::Close() {
+  watch_.reset();
+  check_server_.Cancel();
+  state_ = State::kClosed;
+  if (client_ == nullptr) return;
+  if (addresses_.size() < 2 || zoo_state(client_) != ZOO_CONNECTED_STATE) {
+    zookeeper_close(std::exchange(client_, nullptr));
+    return;
+  }
+  const UniqueFd socket(fcntl(fd_, F_DUPFD_CLOEXEC, 0));
+  const bool is_silent = memory_->IsSilent(server_, loop_->Now());
+  std::promise<void> closed;
+  auto was_late =
+      std::async(std::launch::async, [&, end = closed.get_future()] {
+        return end.wait_for(is_silent ? io::Duration() : kCloseTimeout) ==
+                   std::future_status::timeout &&
+               shutdown(socket.get(), SHUT_RD) == 0;
+      });
+  zookeeper_close(std::exchange(client_, nullptr));
+  closed.set_value();
+  if (was_late.get() && !is_silent) memory_->NoteSilence(server_, loop_->Now());
 }
 
 void ZooKeeperSession::TurnSoon(io::Duration delay) {
@@ -299,6 +307,7 @@ void ZooKeeperSession::Turn(int events) {
   // number could come back as another file's.
   watch_.reset();
   timer_.Cancel();
+  if (events != 0) waiting_since_.reset();
   if (client_ == nullptr) Open();
   // An operation that finds the connection broken closes it, and the client
   // library then reports no event for that.
@@ -313,22 +322,25 @@ void ZooKeeperSession::Turn(int events) {
 
 void ZooKeeperSession::UpdateInterest() {
   if (over()) return;
-  int fd = -1;
+  fd_ = -1;
   int interest = 0;
   timeval wait = {};
   const int code = client_ == nullptr
                        ? ZSYSTEMERROR
-                       : zookeeper_interest(client_, &fd, &interest, &wait);
+                       : zookeeper_interest(client_, &fd_, &interest, &wait);
   io::Duration delay = std::chrono::seconds(wait.tv_sec) +
                        std::chrono::microseconds(wait.tv_usec);
   if (code != ZOK) delay = std::max(delay, kRetryDelay);
-  if (code == ZOK && fd >= 0) delay = std::min(delay, LimitAttempt(fd));
+  if (code == ZOK && fd_ >= 0) delay = std::min(delay, LimitSilence(interest));
+  if (code == ZOK && fd_ < 0 && loop_->Now() - last_silence_ < kRetryDelay)
+    delay = std::min(delay, kNextServerDelay);
   timer_ = loop_->RunAfter(delay, [this] { Turn(0); });
-  if (code != ZOK || fd < 0) return;
+  if (code != ZOK || fd_ < 0) return;
+  if (std::exchange(must_reconnect_, false)) LeaveServer();
   const uint32_t events = ((interest & ZOOKEEPER_READ) ? EPOLLIN : 0u) |
                           ((interest & ZOOKEEPER_WRITE) ? EPOLLOUT : 0u);
   watch_ = std::make_unique<FdWatch>(
-      loop_, fd, events,
+      loop_, fd_, events,
       [this](uint32_t now) {
         const bool broken = (now & (EPOLLERR | EPOLLHUP)) != 0;
         Turn(((now & EPOLLIN) || broken ? ZOOKEEPER_READ : 0) |
@@ -337,25 +349,56 @@ void ZooKeeperSession::UpdateInterest() {
       FdWatch::Priority::kUrgent);
 }
 
-// Breaks the socket of an attempt that is late, so that the client goes on to
-// the next server. Returns the time until it must be called again. An existing
-// session is left alone, because a server that read the abandoned request later
-// would take that session away from the next server.
-io::Duration ZooKeeperSession::LimitAttempt(int fd) {
-  if (negotiated_timeout_ || !absl::StrContains(addresses_, ',') ||
-      late_attempts_ == std::size(kAttemptTimeouts)) {
-    return io::Duration::max();
+// Leaves a server that has been silent for too long. Returns the time until it
+// must be called again.
+io::Duration ZooKeeperSession::LimitSilence(int interest) {
+  constexpr io::Duration kNever = io::Duration::max();
+  if (addresses_.size() < 2 || (negotiated_timeout_ && !is_urgent_))
+    return kNever;
+  if (state_ == State::kConnected && unanswered_ == 0) {
+    waiting_since_.reset();
+    // Only the arrival of the answer matters.
+    check_server_ = loop_->RunAfter(io::kServerCheck, [this] {
+      if (state_ == State::kConnected) Get("/", nullptr, [](const auto&) {});
+    });
+    return kNever;
   }
-  struct stat socket = {};
-  PCHECK(fstat(fd, &socket) == 0);
   const io::Instant now = loop_->Now();
-  if (std::exchange(attempt_socket_, socket.st_ino) != socket.st_ino)
-    attempt_deadline_ = now + kAttemptTimeouts[late_attempts_];
-  if (now < attempt_deadline_) return attempt_deadline_ - now;
-  ++late_attempts_;
-  // This fails only for a socket that is already broken.
-  shutdown(fd, SHUT_RDWR);
-  return io::Duration::max();
+  if (!waiting_since_) waiting_since_ = now;
+  if (now - last_silence_ > kSilenceMemory) silences_ = 0;
+  if (silences_ == std::size(kSilenceLimits)) return kNever;
+  if (!memory_->IsSilent(Server(), now)) {
+    const io::Instant deadline = *waiting_since_ + kSilenceLimits[silences_];
+    if (now < deadline) return deadline - now;
+    // It may be this process that has stalled, and not the server.
+    pollfd ready = {fd_, POLLIN, 0};
+    if ((interest & ZOOKEEPER_WRITE) != 0) ready.events |= POLLOUT;
+    if (poll(&ready, 1, 0) > 0) return kNever;
+    LOG(INFO) << "leaving the silent ZooKeeper server " << Server();
+    ++silences_;
+    memory_->NoteSilence(Server(), now);
+  }
+  last_silence_ = now;
+  LeaveServer();
+  return kNever;
+}
+
+// The client finds its socket broken, and goes on to the next server. The call
+// fails only if the socket is broken already.
+void ZooKeeperSession::LeaveServer() { shutdown(fd_, SHUT_RDWR); }
+
+absl::Status ZooKeeperSession::React(int code, absl::string_view path) {
+  const ZooKeeperError* const error = FindZooKeeperError(code);
+  if (error == nullptr) {
+    return absl::UnknownError(absl::StrCat(path, ": the unknown error ", code,
+                                           "; see the servers' logs"));
+  }
+  if (error->reaction == ZooKeeperError::kReconnect) must_reconnect_ = true;
+  if (error->reaction == ZooKeeperError::kGiveUp && !over()) {
+    LOG(ERROR) << "ZooKeeper: " << error->message;
+    OnSessionEvent(ZOO_AUTH_FAILED_STATE);
+  }
+  return absl::Status(error->status, absl::StrCat(path, ": ", error->message));
 }
 
 bool ZooKeeperSession::Deliver() {
@@ -384,6 +427,7 @@ void ZooKeeperSession::OnSessionEvent(int state) {
   if (over()) return;
   if (state == ZOO_CONNECTED_STATE) {
     state_ = State::kConnected;
+    memory_->NoteAnswer(server_ = Server());
     negotiated_timeout_ = milliseconds(zoo_recv_timeout(client_));
     const int64_t id = zoo_client_id(client_)->client_id;
     Queue([this, id] { listener_->OnConnected(id); });
@@ -395,6 +439,7 @@ void ZooKeeperSession::OnSessionEvent(int state) {
     Queue([this] { listener_->OnAuthenticationFailed(); });
   } else if (state_ == State::kConnected) {
     state_ = State::kConnecting;
+    memory_->NoteFailure(server_);
     LookUp();
     Queue([this] { listener_->OnDisconnected(); });
   }
@@ -541,7 +586,7 @@ void ZooKeeperSession::Set(const std::string& path, absl::string_view data,
 void ZooKeeperSession::OnSet(int code, const Stat*, const void* data) {
   auto* operation =
       static_cast<Operation<absl::Status>*>(const_cast<void*>(data));
-  operation->Finish(ToStatus(code, operation->path));
+  operation->Finish(operation->session->React(code, operation->path));
 }
 
 void ZooKeeperSession::Delete(const std::string& path, int32_t version,
@@ -555,7 +600,7 @@ void ZooKeeperSession::Delete(const std::string& path, int32_t version,
 void ZooKeeperSession::OnStatusOnly(int code, const void* data) {
   auto* operation =
       static_cast<Operation<absl::Status>*>(const_cast<void*>(data));
-  operation->Finish(ToStatus(code, operation->path));
+  operation->Finish(operation->session->React(code, operation->path));
 }
 
 void ZooKeeperSession::Multi(
@@ -585,7 +630,7 @@ void ZooKeeperSession::Multi(
   const auto results =
       std::make_shared<std::vector<zoo_op_result_t>>(ops.size());
   Begin<absl::Status>(
-      "multi-operation", nullptr,
+      "a transaction", nullptr,
       [results, done = std::move(done)](const absl::Status& s) { done(s); },
       [&](auto* operation) {
         return zoo_amulti(client_, static_cast<int>(ops.size()), ops.data(),
@@ -633,6 +678,7 @@ ZooKeeperCoordination::ZooKeeperCoordination(EventLoop* loop,
                                              LookUpHost look_up)
     : loop_(loop),
       resolver_(std::make_shared<Resolver>(loop, std::move(look_up))),
+      memory_(std::make_shared<ServerMemory>()),
       sessions_(std::make_shared<ZooKeeperSession::Sessions>()) {}
 
 ZooKeeperCoordination::~ZooKeeperCoordination() = default;
@@ -641,8 +687,8 @@ absl::StatusOr<std::unique_ptr<io::CoordinationSession>>
 ZooKeeperCoordination::Connect(const Options& options,
                                io::CoordinationSession::Listener* listener) {
   RETURN_IF_ERROR(Check(options));
-  return std::make_unique<ZooKeeperSession>(loop_, resolver_, sessions_,
-                                            options, listener);
+  return std::make_unique<ZooKeeperSession>(loop_, resolver_, memory_,
+                                            sessions_, options, listener);
 }
 
 void ZooKeeperCoordination::CloseSessions() {

@@ -13,14 +13,15 @@
 
 namespace quorate::prod {
 
+class ServerMemory;
 class ZooKeeperSession;
 
 // Servers may be names. They are looked up when a session begins and while it
 // has no connection, and the loop goes on meanwhile; as long as none is found
 // the session keeps trying. The addresses that a name had before are tried at
 // once. Destroying a connected session waits for the server to answer:
-// milliseconds, or a second or two from a server that hangs. A new session
-// passes over a silent server within a second.
+// milliseconds, or a second or two if its only server hangs.
+// io/urgent_session.h says when a session leaves a silent server.
 class ZooKeeperCoordination final : public io::Coordination {
  public:
   // `loop` must outlive this object and all sessions.
@@ -40,6 +41,7 @@ class ZooKeeperCoordination final : public io::Coordination {
   EventLoop* const loop_;
   // Shared with the sessions.
   const std::shared_ptr<Resolver> resolver_;
+  const std::shared_ptr<ServerMemory> memory_;
   const std::shared_ptr<std::set<ZooKeeperSession*>> sessions_;
 };
 

@@ -4,6 +4,8 @@
 
 #include "prod/zookeeper/coordination.h"
 
+#include <zookeeper/zookeeper.h>
+
 #include <algorithm>
 #include <functional>
 #include <future>
@@ -18,7 +20,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "io/urgent_session.h"
 #include "prod/network/network.h"
+#include "prod/zookeeper/errors.h"
 
 namespace quorate::prod {
 namespace {
@@ -239,6 +243,35 @@ TEST_F(CoordinationTest, AnUnansweredRequestIsFollowedByAnother) {
   server.received.clear();
   EXPECT_TRUE(Await([&] { return absl::StrContains(server.received, "/"); }));
   connections_.clear();
+}
+
+// The session is idle, and the client itself would wait 40 minutes.
+TEST_F(CoordinationTest, AnUrgentSessionLeavesAServerThatFallsSilent) {
+  names_.Set("zookeeper", {"127.0.0.1", "127.0.0.2"});
+  auto session =
+      coordination_.Connect({.servers = {absl::StrCat("zookeeper:", port_)},
+                             .session_timeout = std::chrono::hours(1)},
+                            this);
+  ASSERT_TRUE(session.ok()) << session.status();
+  io::Prioritize(**session);
+  ASSERT_TRUE(Await([&] { return !connections_.empty(); }));
+  SleepingServer server(*connections_.front());
+  EXPECT_TRUE(Await([&] { return callers_.size() == 2; }));
+  connections_.clear();
+}
+
+TEST(ZooKeeperErrorTest, EveryCodeOfTheClientHasADecision) {
+  const std::string unknown = zerror(-9999);
+  int known = 0;
+  for (int code = -1; code > -1000; --code) {
+    if (zerror(code) == unknown) continue;
+    ++known;
+    const ZooKeeperError* const error = FindZooKeeperError(code);
+    ASSERT_NE(error, nullptr) << zerror(code);
+    EXPECT_NE(error->status, absl::StatusCode::kOk) << zerror(code);
+    EXPECT_STRNE(error->message, "") << zerror(code);
+  }
+  EXPECT_GT(known, 25);
 }
 
 TEST_F(CoordinationTest, AddressesAreNotLookedUp) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "io/connection_refusal.h"
 #include "io/status_macros.h"
 #include "sim/network/stream.h"
 #include "sim/world/machine.h"
@@ -135,10 +136,11 @@ class ProcessNetwork::Attempt final : public io::Connector {
     // Sent again until the timeout.
     if (!Connected()) return SendSynAfter(repeats_.Next());
     sim::Network::Listening* listening = network_.FindListening(to_);
-    if (listening == nullptr) {
+    if (listening == nullptr ||
+        network_.rejected_.contains({process_.host().ip(), to_.ip})) {
       process_.Later(SynLatency(back_), "refusal", [this, alive = alive_] {
         if (!*alive) return;
-        Finish(absl::UnavailableError(
+        Finish(io::ConnectionRefusedError(
             absl::StrCat("connecting to ", to_.ToString(), ": refused")));
       });
       return;
@@ -274,7 +276,13 @@ void Network::ClearFaults(const std::string& from, const std::string& to) {
   link(from, to).ClearFaults();
 }
 
+void Network::Reject(const std::string& from, const std::string& to) {
+  rejected_.emplace(from, to);
+  ResetConnections(from, to);
+}
+
 void Network::ClearAllFaults() {
+  rejected_.clear();
   bool any = false;
   for (Link& link : links_) any = link.Heal() || any;
   if (any) world_.Note("network", "is whole again", uint64_t{0});

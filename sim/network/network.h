@@ -26,6 +26,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -88,6 +89,10 @@ class Network {
   void ClearAllFaults();
   [[deprecated]] void MendAll() { ClearAllFaults(); }
   bool Reaches(const std::string& from, const std::string& to) const;
+
+  // A firewall resets the connections between the two hosts, and refuses new
+  // ones from `from` to `to`, until ClearAllFaults.
+  void Reject(const std::string& from, const std::string& to);
 
   // Replaces the link's options.
   void SetLink(const std::string& from, const std::string& to,
@@ -165,6 +170,7 @@ class Network {
   std::map<std::string, Host*> hosts_;
   std::map<std::string, std::string> names_;  // Host name to ip.
   int cuts_ = 0;                              // Links that are cut.
+  std::set<std::pair<std::string, std::string>> rejected_;
   std::deque<Link> links_;
   // The keys refer to the strings in the links.
   std::unordered_map<Ends, Link*, HashOfEnds> links_by_ends_;

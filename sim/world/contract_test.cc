@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <vector>
@@ -77,6 +78,18 @@ class SimContractWorld final : public io::contract::ContractWorld {
   }
   void StartCoordinationServer(int server) override {
     ensemble_.servers()[server]->Boot();
+    ensemble_.Rejoin(*ensemble_.servers()[server]);
+  }
+  int CoordinationFollower() override {
+    const Host* follower = ensemble_.AnyFollower(*world_.NewRandom("follower"));
+    return static_cast<int>(std::ranges::find(ensemble_.servers(), follower) -
+                            ensemble_.servers().begin());
+  }
+  void PauseCoordinationServer(int server) override {
+    ensemble_.Pause(*ensemble_.servers()[server]);
+  }
+  void ReinstallCoordinationServer(int server) override {
+    ensemble_.Reinstall(*ensemble_.servers()[server]);
   }
 
  private:

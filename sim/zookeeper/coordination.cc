@@ -23,6 +23,10 @@ absl::Status NoNode(const std::string& path) {
   return absl::NotFoundError(absl::StrCat("no node ", path));
 }
 
+absl::Status QuotaExceeded() {
+  return absl::ResourceExhaustedError("a quota is exceeded");
+}
+
 absl::StatusOr<io::Znode> GetFrom(const ZnodeTree& tree,
                                   const std::string& path) {
   const ZnodeTree::Node* node = tree.Find(path);
@@ -49,17 +53,34 @@ bool Same(const absl::StatusOr<io::Znode>& one,
 }  // namespace
 
 Ensemble::Ensemble(World& world, std::vector<Host*> servers)
+    : Ensemble(world, std::move(servers), nullptr) {}
+
+Ensemble::Ensemble(World& world, std::vector<Host*> servers, const Host* only)
     : world_(world),
       servers_(std::move(servers)),
       random_(world.NewRandom(kName)),
-      state_(servers_.size()),
-      leader_(servers_.empty() ? nullptr : servers_.back()) {
+      size_(only == nullptr ? servers_.size() : 1),
+      state_(servers_.size()) {
+  for (Host* server : servers_) {
+    if (only == nullptr || server == only) {
+      leader_ = server;
+    } else {
+      absent_.insert(server->name());
+    }
+  }
+  if (size_ > 1) {
+    Commit({.kind = Change::Kind::kSet,
+            .path = "/zookeeper/config",
+            .data = "server.1=..."});
+  }
   if (!servers_.empty()) CheckSessions();
 }
 Ensemble::~Ensemble() = default;
 
 bool Ensemble::Reach(const Host& one, const Host& other) const {
   const Network& network = servers_.front()->network();
+  if (absent_.contains(one.name()) || absent_.contains(other.name()))
+    return false;
   return one.up() && other.up() && network.Reaches(one.ip(), other.ip()) &&
          network.Reaches(other.ip(), one.ip());
 }
@@ -68,7 +89,7 @@ bool Ensemble::CanLead(const Host& server) const {
   const auto reached =
       std::count_if(servers_.begin(), servers_.end(),
                     [&](const Host* other) { return Reach(server, *other); });
-  return static_cast<size_t>(reached) > servers_.size() / 2;
+  return static_cast<size_t>(reached) > size_ / 2;
 }
 
 bool Ensemble::Serves(const Host& server) const {
@@ -95,9 +116,76 @@ void Ensemble::Elect() {
   Commit({.kind = Change::Kind::kNewLeader, .path = ""});
 }
 
+// ---- Servers that are paused or reinstalled ----
+
+Host* Ensemble::AnyFollower(io::Random& random) const {
+  std::vector<Host*> followers = servers_;
+  std::erase_if(followers, [this](const Host* server) {
+    return server == leader_ || !Serves(*server);
+  });
+  return followers.empty() ? nullptr
+                           : followers[random.Below(followers.size())];
+}
+
+void Ensemble::Pause(const Host& server) {
+  world_.Note(server.name(), "is paused", uint64_t{0});
+  absent_.insert(server.name());
+  paused_.insert(server.name());
+  for (const auto& [id, client] : clients_) client->OnServerPaused();
+}
+
+Ensemble& Ensemble::Reinstall(const Host& server) {
+  world_.Note(server.name(), "is reinstalled", uint64_t{0});
+  absent_.insert(server.name());
+  for (const auto& [id, client] : clients_) client->OnServerStopped(server);
+  Ensemble& alone =
+      *standalones_.emplace_back(new Ensemble(world_, servers_, &server));
+  alone.next_session_ = kLeader * std::ssize(standalones_);
+  return alone;
+}
+
+void Ensemble::Rejoin(const Host& server) {
+  absent_.erase(server.name());
+  paused_.erase(server.name());
+  for (const auto& alone : standalones_) {
+    alone->absent_.insert(server.name());
+    for (const auto& [id, client] : alone->clients_)
+      client->OnServerStopped(server);
+  }
+}
+
+Ensemble& Ensemble::Behind(size_t server) {
+  for (const auto& alone : standalones_) {
+    if (!alone->absent_.contains(servers_[server]->name())) return *alone;
+  }
+  return *this;
+}
+
+bool Ensemble::IsPaused(size_t server) const {
+  return paused_.contains(servers_[server]->name());
+}
+
+// ---- The operator ----
+
+std::vector<std::string> Ensemble::List(const std::string& path) const {
+  return ChildrenFrom(committed_, path).value_or(std::vector<std::string>());
+}
+
+void Ensemble::Remove(const std::string& path) {
+  last_trouble_ = world_.now();
+  Commit({.kind = Change::Kind::kDelete, .path = path});
+}
+
+void Ensemble::MoveByCopying() {
+  last_trouble_ = world_.now();
+  Commit({.kind = Change::Kind::kPersist, .path = ""});
+  while (!sessions_.empty()) Expire(sessions_.begin()->first);
+}
+
 // ---- Sessions ----
 
 void Ensemble::CheckSessions() {
+  if (size_ < servers_.size() && absent_.size() == servers_.size()) return;
   if (leader_ == nullptr || !CanLead(*leader_)) Elect();
   if (leader_ != nullptr && world_.now() > next_expiry_) ExpireSessions();
   world_.After(kCheckInterval, kName, [this] { CheckSessions(); });
@@ -317,6 +405,7 @@ absl::StatusOr<std::string> Ensemble::Create(
   if (parent->owner != 0) {
     return absl::FailedPreconditionError("the parent is ephemeral");
   }
+  if (faults.exceeds_quota) return QuotaExceeded();
   Commit({.kind = Change::Kind::kCreate,
           .path = created,
           .data = data,
@@ -364,6 +453,9 @@ absl::Status Ensemble::Multi(
     world_.Took(Fault::kAccessDenied, kName);
   }
   if (!change.ok()) return change.status();
+  if (faults.exceeds_quota &&
+      std::ranges::count(change->parts, Change::Kind::kCreate, &Change::kind))
+    return QuotaExceeded();
   Commit(*std::move(change));
   return absl::OkStatus();
 }

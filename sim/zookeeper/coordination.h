@@ -24,6 +24,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -44,6 +45,8 @@ struct EnsembleFaults {
   // The probability that the reply to an executed write is lost, together with
   // the connection.
   double reply_lost = 0;
+  // No node can be created.
+  bool exceeds_quota = false;
 };
 
 class Ensemble {
@@ -80,6 +83,23 @@ class Ensemble {
   // Sets the number of the next sequential node below `path`.
   void SetSequence(const std::string& path, int32_t next);
 
+  // A server that serves and does not lead, or null.
+  Host* AnyFollower(io::Random& random) const;
+  // The server accepts connections and answers nothing, as after SIGSTOP.
+  void Pause(const Host& server);
+  // The server starts empty and without its server.N lines. The result is the
+  // ensemble that it forms alone, and lives as long as this one.
+  Ensemble& Reinstall(const Host& server);
+  // Undoes either, and the server catches up.
+  void Rejoin(const Host& server);
+
+  // What an operator does with zkCli.sh, with all permissions.
+  std::vector<std::string> List(const std::string& path) const;
+  void Remove(const std::string& path);
+  // Copies all nodes to new servers, where they are persistent, and no session
+  // exists.
+  void MoveByCopying();
+
   // Returns when a session of `host` last was disconnected or expired, or when
   // the servers last lost data or ran out of sequence numbers.
   io::Instant LastTrouble(const Host& host) const;
@@ -99,6 +119,13 @@ class Ensemble {
 
  private:
   friend class ProcessSession;
+
+  // Of the `servers`, only `only` is a member, unless that is null.
+  Ensemble(World& world, std::vector<Host*> servers, const Host* only);
+
+  // The ensemble that answers at this server.
+  Ensemble& Behind(size_t server);
+  bool IsPaused(size_t server) const;
 
   struct Server {
     ZnodeTree tree;
@@ -157,6 +184,11 @@ class Ensemble {
   World& world_;
   const std::vector<Host*> servers_;
   const std::unique_ptr<io::Random> random_;
+  const size_t size_;  // The number of configured members.
+  // The servers that take no part now, and those of them that are paused.
+  std::set<std::string> absent_;
+  std::set<std::string> paused_;
+  std::vector<std::unique_ptr<Ensemble>> standalones_;
   ZnodeTree committed_;
   std::vector<Server> state_;  // of each of servers_
   uint64_t incarnation_ = 0;   // counts the roll-backs

@@ -78,11 +78,12 @@ class ProcessCoordination final : public io::Coordination {
       return absl::InvalidArgumentError("this host knows no ensemble");
     }
     return std::make_unique<ProcessSession>(process_, *ensemble, options,
-                                            listener);
+                                            listener, silent_);
   }
 
  private:
   Process& process_;
+  const ProcessSession::SilentServer silent_ = std::make_shared<const Host*>();
 };
 
 }  // namespace
@@ -93,9 +94,11 @@ std::unique_ptr<io::Coordination> NewProcessCoordination(Process& process) {
 
 ProcessSession::ProcessSession(Process& process, Ensemble& ensemble,
                                io::Coordination::Options options,
-                               Listener* listener)
+                               Listener* listener, SilentServer silent)
     : process_(process),
-      ensemble_(ensemble),
+      home_(ensemble),
+      ensemble_(&ensemble),
+      silent_(std::move(silent)),
       options_(std::move(options)),
       listener_(listener),
       number_(ensemble.Join(this)),
@@ -107,17 +110,17 @@ ProcessSession::ProcessSession(Process& process, Ensemble& ensemble,
 
 ProcessSession::~ProcessSession() {
   *alive_ = false;
-  ensemble_.Leave(number_, session_);
-  if (!ensemble_.Valid(session_)) return;
+  ensemble_->Leave(number_, session_);
+  if (!ensemble_->Valid(session_)) return;
   // A process that is killed says nothing: its session lives until its timeout.
   const bool killed = process_.ended() && process_.ended()->killed;
-  if (killed && ensemble_.committed_.HasEphemeralsOf(session_)) {
+  if (killed && ensemble_->committed_.HasEphemeralsOf(session_)) {
     process_.world().Took(Fault::kEphemeralLinger, process_.name());
   }
   if (killed || !connected_ || !ReachesServer()) return;
-  ensemble_.world_.After(
+  ensemble_->world_.After(
       NextArrival(&last_there_), "zk closes",
-      [&ensemble = ensemble_, session = session_] { ensemble.Close(session); });
+      [ensemble = ensemble_, session = session_] { ensemble->Close(session); });
 }
 
 void ProcessSession::Later(io::Duration delay, const char* kind,
@@ -128,15 +131,13 @@ void ProcessSession::Later(io::Duration delay, const char* kind,
 }
 
 bool ProcessSession::ReachesServer() const {
-  const Host& server = *ensemble_.servers()[server_];
-  return ensemble_.Serves(server) &&
-         process_.host().network().Reaches(process_.host().ip(), server.ip());
+  return ensemble_->Serves(server()) &&
+         process_.host().network().Reaches(process_.host().ip(), server().ip());
 }
 
 bool ProcessSession::ReachesClient() const {
-  const Host& server = *ensemble_.servers()[server_];
-  return ensemble_.Serves(server) &&
-         process_.host().network().Reaches(server.ip(), process_.host().ip());
+  return ensemble_->Serves(server()) &&
+         process_.host().network().Reaches(server().ip(), process_.host().ip());
 }
 
 io::Duration ProcessSession::NextArrival(io::Instant* last) {
@@ -144,28 +145,54 @@ io::Duration ProcessSession::NextArrival(io::Instant* last) {
   // Both ways are alike.
   const std::string& ip = process_.host().ip();
   *last = std::max(*last, now + process_.host().network().DrawLatency(
-                                    ip, ensemble_.servers()[server_]->ip()));
+                                    ip, ensemble_->servers()[server_]->ip()));
   return *last - now;
 }
 
 void ProcessSession::TryNextServer() {
-  ensemble_.NoteTrouble(host());
+  home_.NoteTrouble(host());
   next_ = (next_ + 1) % known_.size();
   server_ = known_[next_];
   Later(kNextServer, "zk connects", [this] { TryServer(); });
 }
 
 bool ProcessSession::EndIfExpired() {
-  if (session_ == 0 || ensemble_.Valid(session_)) return false;
+  if (session_ == 0 || ensemble_->Valid(session_)) return false;
   dead_ = true;
   listener_->OnExpired();
   return true;
 }
 
+bool ProcessSession::LeavesSilentServers() const {
+  return known_.size() > 1 && (is_urgent_ || session_ == 0);
+}
+
+io::Duration ProcessSession::SilenceLimit() const {
+  if (!LeavesSilentServers()) return options_.session_timeout * 2 / 3;
+  return *silent_ == &server() ? io::Duration() : io::kServerSilence;
+}
+
 void ProcessSession::TryServer() {
   if (dead_ || connected_) return;
+  if (home_.IsPaused(server_)) {
+    return Later(SilenceLimit(), "zk gives up", [this] {
+      *silent_ = &server();
+      TryNextServer();
+    });
+  }
+  if (*silent_ == &server()) *silent_ = nullptr;
+  Ensemble& behind = home_.Behind(server_);
+  if (&behind != ensemble_ && session_ == 0) {
+    ensemble_->Leave(number_, session_);
+    ensemble_ = &behind;
+    number_ = behind.Join(this);
+  } else if (&behind != ensemble_ && ensemble_ != &home_) {
+    // These servers are ahead of the client, and do not know its session.
+    ensemble_->Close(session_);
+    if (EndIfExpired()) return;
+  }
   // A server that knows less than this client refuses it, before anything.
-  if (!LinkUp() || ensemble_.applied(server_) < seen_) return TryNextServer();
+  if (!LinkUp() || ensemble_->applied(server_) < seen_) return TryNextServer();
   if (EndIfExpired()) return;
   const io::Duration there = NextArrival(&last_there_);
   const io::Duration back = NextArrival(&last_back_);
@@ -173,24 +200,24 @@ void ProcessSession::TryServer() {
 }
 
 void ProcessSession::OnAttached() {
-  if (!LinkUp() || ensemble_.applied(server_) < seen_) return TryServer();
+  if (!LinkUp() || ensemble_->applied(server_) < seen_) return TryServer();
   if (EndIfExpired()) return;
   if (session_ != 0) return OnOpened();
-  session_ = ensemble_.OpenSession(this, options_.session_timeout,
-                                   options_.credentials);
-  AwaitOpened(ensemble_.committed());
+  session_ = ensemble_->OpenSession(this, options_.session_timeout,
+                                    options_.credentials);
+  AwaitOpened(ensemble_->committed());
 }
 
 // A server that lags learns late of the session that it has asked for; never,
 // if older data were restored meanwhile.
 void ProcessSession::AwaitOpened(int64_t zxid) {
-  if (!LinkUp() || ensemble_.committed() < zxid) return TryNextServer();
-  if (ensemble_.applied(server_) >= zxid) return OnOpened();
+  if (!LinkUp() || ensemble_->committed() < zxid) return TryNextServer();
+  if (ensemble_->applied(server_) >= zxid) return OnOpened();
   Later(kNextServer, "zk attaches", [this, zxid] { AwaitOpened(zxid); });
 }
 
 void ProcessSession::OnOpened() {
-  ensemble_.RenewSession(session_);
+  ensemble_->RenewSession(session_);
   connected_ = true;
   last_contact_ = process_.world().now();
   if (served_by_ && *served_by_ != server_) {
@@ -201,7 +228,8 @@ void ProcessSession::OnOpened() {
   Later(options_.session_timeout / 3, "zk ping", [this] { Ping(); });
   // The client sends its watches and the last change that it has seen.
   for (auto& [id, watch] : watches_) {
-    if (!ensemble_.HasChanged(server_, watch.path, watch.what, seen_)) continue;
+    if (!ensemble_->HasChanged(server_, watch.path, watch.what, seen_))
+      continue;
     process_.world().Took(Fault::kWatchLate, process_.name());
     watch.fired = true;
     SendFired(id);
@@ -214,9 +242,9 @@ void ProcessSession::OnOpened() {
 void ProcessSession::Ping() {
   if (!connected_ || dead_) return;
   const io::Instant now = process_.world().now();
-  const bool valid = ensemble_.Valid(session_);
+  const bool valid = ensemble_->Valid(session_);
   const bool reaches_server = valid && ReachesServer();
-  if (reaches_server) ensemble_.RenewSession(session_);
+  if (reaches_server) ensemble_->RenewSession(session_);
   if (reaches_server && ReachesClient()) {
     last_contact_ = now;
   } else if (!valid ||
@@ -239,18 +267,34 @@ void ProcessSession::Disconnect() {
   listener_->OnDisconnected();
 }
 
-// A connection loses nothing in the middle: what does not arrive breaks it.
-void ProcessSession::BreakSoon() {
-  Later(io::Duration::zero(), "zk breaks", [this, connection = connection_] {
-    if (connected_ && connection == connection_) Disconnect();
+void ProcessSession::BreakSoon() { BreakAfter(io::Duration::zero()); }
+
+void ProcessSession::BreakAfter(io::Duration delay) {
+  Later(delay, "zk breaks", [this, connection = connection_] {
+    if (!connected_ || connection != connection_) return;
+    if (home_.IsPaused(server_)) *silent_ = &server();
+    Disconnect();
   });
+}
+
+// A connection loses nothing in the middle: what does not arrive breaks it.
+void ProcessSession::OnMessageLost() {
+  BreakAfter(home_.IsPaused(server_) ? SilenceLimit() : io::Duration::zero());
+}
+
+void ProcessSession::OnServerPaused() {
+  if (connected_ && home_.IsPaused(server_) && LeavesSilentServers())
+    BreakAfter(io::kServerCheck + io::kServerSilence);
+}
+
+void ProcessSession::OnServerStopped(const Host& stopped) {
+  if (&stopped == &server()) BreakSoon();
 }
 
 void ProcessSession::OnLeaderLost() {
   // A server without power closes no connection, so the client has to time out.
-  const Host& server = *ensemble_.servers()[server_];
-  if (server.up() &&
-      process_.host().network().Reaches(server.ip(), process_.host().ip())) {
+  if (server().up() &&
+      process_.host().network().Reaches(server().ip(), process_.host().ip())) {
     BreakSoon();
   }
 }
@@ -274,19 +318,20 @@ void ProcessSession::Call(bool writes, std::function<Result()> at_server,
   }
   pending_[call] = [reply] { reply(Lost()); };
   // At the server nothing depends on this process any more.
-  ensemble_.world_.After(
+  ensemble_->world_.After(
       NextArrival(&last_there_), "zk request",
       [this, alive = alive_, call, writes, connection = connection_,
        at_server = std::move(at_server), reply = std::move(reply)] {
         if (!*alive || connection != connection_) return;
-        if (!ReachesServer() || !ensemble_.Valid(session_)) return BreakSoon();
+        if (!ReachesServer() || !ensemble_->Valid(session_))
+          return OnMessageLost();
         if (!writes) {
           return AtServer(connection, [this, call, at_server, reply] {
             Reply<Result>(call, false, at_server(), reply);
           });
         }
         Result result = at_server();
-        written_ = ensemble_.committed();
+        written_ = ensemble_->committed();
         AtServer(connection, [this, call, result = std::move(result), reply] {
           Reply<Result>(call, true, result, reply);
         });
@@ -294,7 +339,7 @@ void ProcessSession::Call(bool writes, std::function<Result()> at_server,
 }
 
 void ProcessSession::AtServer(uint64_t connection, std::function<void()> then) {
-  ensemble_.WhenApplied(
+  ensemble_->WhenApplied(
       server_, written_,
       [this, alive = alive_, connection, then = std::move(then)] {
         if (*alive && connection == connection_) then();
@@ -304,19 +349,19 @@ void ProcessSession::AtServer(uint64_t connection, std::function<void()> then) {
 template <typename Result>
 void ProcessSession::Reply(uint64_t call, bool writes, Result result,
                            std::function<void(Result)> reply) {
-  const double chance = ensemble_.faults.reply_lost;
+  const double chance = ensemble_->faults.reply_lost;
   const bool carried_out = writes && result.ok();
   const bool loses =
-      carried_out && chance > 0 && ensemble_.random_->Fraction() < chance;
+      carried_out && chance > 0 && ensemble_->random_->Fraction() < chance;
   Later(NextArrival(&last_back_), "zk reply",
-        [this, call, loses, carried_out, zxid = ensemble_.applied(server_),
+        [this, call, loses, carried_out, zxid = ensemble_->applied(server_),
          reply = std::move(reply), result = std::move(result)] {
           if (pending_.count(call) == 0) return;
           if (loses || !ReachesClient()) {
             if (carried_out) {
               process_.world().Took(Fault::kReplyLost, process_.name());
             }
-            return BreakSoon();
+            return OnMessageLost();
           }
           pending_.erase(call);
           seen_ = std::max(seen_, zxid);
@@ -346,7 +391,7 @@ void ProcessSession::SendFired(uint64_t id) {
   Later(NextArrival(&last_back_), "zk watch", [this, id, connection] {
     auto watch = watches_.find(id);
     if (watch == watches_.end() || connection != connection_) return;
-    if (!ReachesClient()) return BreakSoon();
+    if (!ReachesClient()) return OnMessageLost();
     OnChange callback = std::move(watch->second.callback);
     watches_.erase(watch);
     callback();
@@ -362,7 +407,7 @@ void ProcessSession::Create(const std::string& path, absl::string_view data,
         if (!IsPath(absl::StrCat(path, options.sequential ? "0" : ""))) {
           return absl::InvalidArgumentError(path);
         }
-        return ensemble_.Create(session_, path, data, options);
+        return ensemble_->Create(session_, path, data, options);
       },
       std::move(done));
 }
@@ -373,7 +418,7 @@ void ProcessSession::Get(const std::string& path, OnChange watch,
       false,
       [this, path, watch = std::move(watch)]() -> absl::StatusOr<io::Znode> {
         if (!IsPath(path)) return absl::InvalidArgumentError(path);
-        auto znode = ensemble_.Get(server_, path);
+        auto znode = ensemble_->Get(server_, path);
         if (znode.ok() && watch) {
           AddWatch(path, ZnodeTree::Watched::kData, watch);
         }
@@ -389,7 +434,7 @@ void ProcessSession::GetChildren(const std::string& path, OnChange watch,
       false,
       [this, path, watch = std::move(watch)]() -> Result {
         if (!IsPath(path)) return absl::InvalidArgumentError(path);
-        auto names = ensemble_.GetChildren(server_, path);
+        auto names = ensemble_->GetChildren(server_, path);
         if (names.ok() && watch) {
           AddWatch(path, ZnodeTree::Watched::kChildren, watch);
         }
@@ -404,7 +449,7 @@ void ProcessSession::Set(const std::string& path, absl::string_view data,
       true,
       [this, path, data = std::string(data), version]() -> absl::Status {
         if (!IsPath(path)) return absl::InvalidArgumentError(path);
-        return ensemble_.Set(session_, path, data, version);
+        return ensemble_->Set(session_, path, data, version);
       },
       std::move(done));
 }
@@ -415,7 +460,7 @@ void ProcessSession::Delete(const std::string& path, int32_t version,
       true,
       [this, path, version]() -> absl::Status {
         if (!IsPath(path)) return absl::InvalidArgumentError(path);
-        return ensemble_.Delete(session_, path, version);
+        return ensemble_->Delete(session_, path, version);
       },
       std::move(done));
 }
@@ -428,7 +473,7 @@ void ProcessSession::Multi(const std::vector<Operation>& operations,
   }
   Call<absl::Status>(
       true,
-      [this, operations] { return ensemble_.Multi(session_, operations); },
+      [this, operations] { return ensemble_->Multi(session_, operations); },
       std::move(done));
 }
 

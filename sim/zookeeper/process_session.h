@@ -17,14 +17,20 @@
 #include <vector>
 
 #include "io/coordination.h"
+#include "io/urgent_session.h"
 #include "sim/zookeeper/coordination.h"
 
 namespace quorate::sim {
 
-class ProcessSession final : public io::CoordinationSession {
+class ProcessSession final : public io::CoordinationSession,
+                             public io::UrgentSession {
  public:
+  // The paused server that any session of the process has last left.
+  using SilentServer = std::shared_ptr<const Host*>;
+
   ProcessSession(Process& process, Ensemble& ensemble,
-                 io::Coordination::Options options, Listener* listener);
+                 io::Coordination::Options options, Listener* listener,
+                 SilentServer silent = std::make_shared<const Host*>());
   ~ProcessSession() override;
 
   void Create(const std::string& path, absl::string_view data,
@@ -42,6 +48,8 @@ class ProcessSession final : public io::CoordinationSession {
     return options_.session_timeout;
   }
 
+  void Prioritize() override { is_urgent_ = true; }
+
   Host& host() { return process_.host(); }
   // From the ensemble: a server has applied a change.
   void OnChanged(size_t server, const std::string& path,
@@ -50,6 +58,10 @@ class ProcessSession final : public io::CoordinationSession {
   void OnExpiredAtServer();
   // From the ensemble: its servers have no leader any more.
   void OnLeaderLost();
+  // From the ensemble: a server, perhaps this session's, has stopped answering
+  // or has closed its connections.
+  void OnServerPaused();
+  void OnServerStopped(const Host& server);
   // The connection breaks, if there is one.
   void BreakSoon();
 
@@ -73,6 +85,14 @@ class ProcessSession final : public io::CoordinationSession {
   void Reply(uint64_t call, bool writes, Result result,
              std::function<void(Result)> reply);
 
+  // How long the client waits for a paused server.
+  io::Duration SilenceLimit() const;
+  bool LeavesSilentServers() const;
+  // A message has not arrived, so the connection breaks sooner or later.
+  void OnMessageLost();
+  void BreakAfter(io::Duration delay);
+  const Host& server() const { return *home_.servers()[server_]; }
+
   void TryServer();
   void TryNextServer();
   void OnAttached();
@@ -93,16 +113,20 @@ class ProcessSession final : public io::CoordinationSession {
              std::function<void()> callback);
 
   Process& process_;
-  Ensemble& ensemble_;
+  Ensemble& home_;
+  // The ensemble that has the session: `home_`, or a standalone server.
+  Ensemble* ensemble_;
+  const SilentServer silent_;
   const io::Coordination::Options options_;
   Listener* const listener_;
 
-  const uint64_t number_;            // Among the ensemble's clients.
+  uint64_t number_;                  // Among the ensemble's clients.
   const std::vector<size_t> known_;  // The servers in the connection string.
   size_t next_;    // The index in `known_` of the server to use.
   size_t server_;  // That server's index in the ensemble.
   std::optional<size_t> served_by_;  // When last connected.
   bool connected_ = false;
+  bool is_urgent_ = false;
   bool dead_ = false;  // Expired or refused.
   int64_t session_ = 0;
   uint64_t connection_ = 0;  // Incremented when a connection is lost.

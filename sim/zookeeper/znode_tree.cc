@@ -17,6 +17,11 @@ bool AnyOwnedBy(const ZnodeTree::Node& node, int64_t session) {
                      });
 }
 
+void Persist(ZnodeTree::Node& node) {
+  node.owner = 0;
+  for (auto& [name, child] : node.children) Persist(child);
+}
+
 }  // namespace
 
 ZnodeTree::ZnodeTree() {
@@ -54,6 +59,7 @@ void ZnodeTree::Apply(const Change& change, const OnChanged& on_changed) {
     return;
   }
   if (change.kind == Kind::kCreate) return Create(change, on_changed);
+  if (change.kind == Kind::kPersist) return Persist(root_);
   if (change.kind == Kind::kCloseSession) {
     return RemoveEphemerals(root_, "", change.session, on_changed);
   }

@@ -42,6 +42,7 @@ class ZnodeTree {
       kNewLeader,     // changes no node either
       kCloseSession,  // the session's ephemeral nodes go
       kMulti,         // all of `parts`, under one number
+      kPersist,       // every ephemeral node becomes persistent
     };
     Kind kind = Kind::kSet;
     std::string path;
