@@ -1,8 +1,9 @@
 """`./dev bench marathon_failover`: how long Marathon's API is unavailable.
 
-Three instances keep their state in the replicated log. The clock runs from the
-signal to the leader until a standby answers `GET /v2/apps`. SIGSTOP stands for
-a machine that falls silent, because it leaves the connections open.
+Three instances keep their state in the replicated log, and then in ZooKeeper.
+The clock runs from the signal to the leader until a standby answers
+`GET /v2/apps`. SIGSTOP stands for a machine that falls silent, because it
+leaves the connections open.
 """
 
 import contextlib
@@ -12,12 +13,14 @@ import statistics
 import tempfile
 import time
 
-from prod.e2e.harness.harness import RUNFILES, await_true, free_base_port
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.e2e.marathon_ha.marathons import Marathons
 from prod.local import cluster as local
 
 ROUNDS = 5
-SETTLE_SECONDS = 3
+# Longer than the session timeout of these instances, since a standby removes
+# one znode in that time.
+SETTLE_SECONDS = 5
 
 
 def fail_over(marathons: Marathons, fault: signal.Signals) -> float:
@@ -41,18 +44,26 @@ def main() -> None:
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(
             stack.enter_context(tempfile.TemporaryDirectory()))
-        layout = local.Layout(masters=1, agents=1, base_port=free_base_port(2))
+        base = free_base_port(4)
+        layout = local.Layout(masters=1, agents=1, base_port=base,
+                              zookeeper=True, zk_port=base + 3)
         cluster = local.LocalCluster(folder, RUNFILES / "prod", layout,
                                      report=lambda _: None)
         stack.callback(cluster.down)
         cluster.up()
-        marathons = Marathons(folder, layout.url, 3)
-        stack.callback(marathons.stop)
-        marathons.start()
-        for fault in signal.SIGKILL, signal.SIGSTOP:
-            samples = [fail_over(marathons, fault) for _ in range(ROUNDS)]
-            print(f"{fault.name}: median {statistics.median(samples):.2f} s, "
-                  f"{min(samples):.2f} to {max(samples):.2f} s")
+        for store, zk, faults in (
+                ("log", "", (signal.SIGKILL, signal.SIGSTOP)),
+                ("ZooKeeper", f"zk://{HOST}:{layout.zk_port}/marathon",
+                 (signal.SIGKILL,))):
+            marathons = Marathons(folder / store, layout.url, 3, zk)
+            stack.callback(marathons.stop)
+            marathons.start()
+            for fault in faults:
+                samples = [fail_over(marathons, fault) for _ in range(ROUNDS)]
+                print(f"{store}, {fault.name}: median "
+                      f"{statistics.median(samples):.2f} s, "
+                      f"{min(samples):.2f} to {max(samples):.2f} s")
+            marathons.stop()
 
 
 if __name__ == "__main__":

@@ -1,5 +1,7 @@
 #include "core/chronos/chronos.h"
 
+#include <glog/logging.h>
+
 #include <map>
 #include <memory>
 #include <optional>
@@ -56,6 +58,17 @@ class Chronos final : public framework_host::Framework {
         term.store);
     RETURN_IF_ERROR(leader->Start());
     return leader;
+  }
+
+  std::unique_ptr<framework_host::Leader> View(io::Environment& frozen,
+                                               store::Store& copy) override {
+    auto view = std::make_unique<Leader>(
+        Leader::Process{frozen, host_, options_, view_counters_, nullptr},
+        copy);
+    const absl::Status started = view->Start();
+    if (started.ok()) return view;
+    LOG(ERROR) << "cannot read the stored state: " << started;
+    return nullptr;
   }
 
   http::Response Error(int status, absl::string_view message) const override {
@@ -123,6 +136,7 @@ class Chronos final : public framework_host::Framework {
   framework_host::FrameworkHost& host_;
   const ChronosOptions options_;
   Counters counters_;
+  Counters view_counters_;  // What a view does is not published.
   std::optional<Notifier> notifier_;
 };
 

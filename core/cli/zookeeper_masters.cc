@@ -1,5 +1,6 @@
 #include "core/cli/zookeeper_masters.h"
 
+#include <limits>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -8,7 +9,10 @@
 #include "absl/strings/strip.h"
 #include "core/api/json.h"
 #include "core/api/mesos.pb.h"
+#include "core/election/cluster_record.h"
+#include "core/election/ensemble_session.h"
 #include "io/status_macros.h"
+#include "io/urgent_session.h"
 
 namespace quorate::cli {
 namespace {
@@ -37,13 +41,20 @@ ZooKeeperMasters::ZooKeeperMasters(io::Environment& environment,
       url_(std::move(url)),
       found_(std::move(found)) {
   deadline_ = environment_.clock().RunAfter(timeout, [this] {
-    Finish(absl::UnavailableError(absl::StrCat(
-        "ZooKeeper does not answer at ", absl::StrJoin(url_.servers, ", "))));
+    Finish(absl::UnavailableError(
+        doubt_.empty() ? absl::StrCat("ZooKeeper does not answer at ",
+                                      absl::StrJoin(url_.servers, ", "))
+                       : doubt_));
   });
-  auto session = environment_.coordination().Connect(
-      {.servers = url_.servers, .credentials = url_.credentials}, this);
+  auto session = election::OpenSession(
+      environment_,
+      {.url = url_,
+       .anchor = election::ClusterRecordPath(url_),
+       .on_doubt = [this](const std::string& doubt) { doubt_ = doubt; }},
+      this);
   if (session.ok()) {
     session_ = *std::move(session);
+    io::Prioritize(*session_);
   } else {
     Finish(session.status());
   }
@@ -93,7 +104,8 @@ void ZooKeeperMasters::OnNames(
 }
 
 void ZooKeeperMasters::OnMaster(const absl::StatusOr<io::Znode>& znode) {
-  if (znode.ok()) {
+  // A znode without a session was copied, perhaps from another cluster.
+  if (znode.ok() && znode->ephemeral_owner != 0) {
     if (auto address = AddressOf(znode->data); address.ok()) {
       masters_.insert(*address);
     }
@@ -103,9 +115,28 @@ void ZooKeeperMasters::OnMaster(const absl::StatusOr<io::Znode>& znode) {
   if (!masters_.empty()) {
     return Finish(std::vector<io::Endpoint>(masters_.begin(), masters_.end()));
   }
-  Finish(absl::NotFoundError(absl::StrCat(
-      "no master is announced in ZooKeeper at ", url_.path,
-      ": is the path right, and does a master run with this --zk?")));
+  ExplainAbsence();
+}
+
+// A write at a version that no znode has changes nothing, but shows whether the
+// masters could register with these credentials.
+void ZooKeeperMasters::ExplainAbsence() {
+  const std::string path = url_.path + "/log_replicas";
+  session_->Set(
+      path, "", std::numeric_limits<int32_t>::max(),
+      [this, path](const absl::Status& status) {
+        std::string hint =
+            "is the path right, and does a master run with this --zk?";
+        if (absl::IsPermissionDenied(status)) {
+          hint = absl::StrCat(
+              "ZooKeeper refuses writes to ", path,
+              url_.credentials.empty() ? " without a password"
+                                       : " with this user and password",
+              "; check those in the masters' --zk, and that the masters run");
+        }
+        Finish(absl::NotFoundError(absl::StrCat(
+            "no master is announced in ZooKeeper at ", url_.path, ": ", hint)));
+      });
 }
 
 void ZooKeeperMasters::Finish(

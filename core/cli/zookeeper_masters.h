@@ -38,6 +38,7 @@ class ZooKeeperMasters final : public io::CoordinationSession::Listener {
   void OnNames(const std::string& path,
                const absl::StatusOr<std::vector<std::string>>& names);
   void OnMaster(const absl::StatusOr<io::Znode>& znode);
+  void ExplainAbsence();
   // Calls `found_` once, at the next turn of the event loop.
   void Finish(absl::StatusOr<std::vector<io::Endpoint>> outcome);
 
@@ -48,6 +49,7 @@ class ZooKeeperMasters final : public io::CoordinationSession::Listener {
   size_t missing_ = 0;
   bool lost_ = false;  // The connection broke; the next one starts over.
   bool finished_ = false;
+  std::string doubt_;  // See election::SessionOptions::on_doubt.
   io::Timer deadline_;
   io::Timer finish_;
   std::unique_ptr<io::CoordinationSession> session_;

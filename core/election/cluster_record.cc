@@ -9,6 +9,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/election/ensemble_session.h"
+#include "io/urgent_session.h"
 
 namespace quorate::election {
 namespace {
@@ -61,14 +63,19 @@ void ClusterRecord::WaitForAnswer() {
 }
 
 void ClusterRecord::Connect() {
-  auto session = environment_.coordination().Connect(
-      {.servers = group_.url.servers,
-       .session_timeout = group_.session_timeout,
-       .credentials = group_.url.credentials},
-      this);
+  auto session = OpenSession(environment_,
+                             {.url = group_.url,
+                              .timeout = group_.session_timeout,
+                              .anchor = path_,
+                              .on_doubt =
+                                  [this](const std::string& doubt) {
+                                    unanswered_.Cancel();
+                                    problem_(doubt);
+                                  }},
+                             this);
   if (session.ok()) {
     session_ = *std::move(session);
-    return;
+    return io::Prioritize(*session_);
   }
   environment_.Exit(io::kExitFailure, absl::StrCat("cannot use ZooKeeper: ",
                                                    session.status().message()));
@@ -195,7 +202,7 @@ void ClusterRecord::Retry(const absl::Status& status) {
   if (absl::IsUnavailable(status) || absl::IsAborted(status)) return;
   Report(absl::StrCat("ZooKeeper's znode ", path_, " cannot be ",
                       claim_.empty() ? "read" : "written", ": ",
-                      status.message()));
+                      DescribeRefusal(status)));
 }
 
 void ClusterRecord::Report(const std::string& problem) {

@@ -8,6 +8,8 @@
 #include "core/api/mesos.pb.h"
 #include "core/base/mutation.h"
 #include "core/election/announcement_detector.h"
+#include "core/election/cluster_record.h"
+#include "core/election/crash_watch.h"
 #include "core/election/master_names.h"
 #include "core/hosts/endpoints.h"
 #include "core/hosts/file_watch.h"
@@ -41,6 +43,17 @@ std::optional<Leader> LowestOf(const Members& members) {
 std::optional<MasterInfo> InfoOf(const std::optional<Leader>& leader) {
   if (!leader.has_value()) return std::nullopt;
   return leader->info;
+}
+
+CrashWatch::Candidates AddressesOf(const Members& members) {
+  CrashWatch::Candidates candidates;
+  for (const auto& [sequence, content] : members) {
+    MasterInfo info;
+    if (!api::JsonToMessage(content, &info).ok()) continue;
+    candidates[sequence] = {info.address().ip(),
+                            static_cast<uint16_t>(info.address().port())};
+  }
+  return candidates;
 }
 
 class ZooKeeperDetector final : public Detector, public Group::Listener {
@@ -176,12 +189,16 @@ class ListedDetector final : public Detector {
 
 class ZooKeeperContender final : public Contender, public Group::Listener {
  public:
-  ZooKeeperContender(io::Environment& environment, GroupOptions options,
+  ZooKeeperContender(io::Environment& environment, const GroupOptions& options,
                      const std::optional<MasterInfo>& me,
                      Contender::Listener* listener)
       : listener_(listener),
         content_(me ? api::MessageToJson(*me) : ""),
-        group_(environment, std::move(options), kLabel, this) {
+        group_(environment, options, kLabel, this) {
+    if (options.fast_failover) {
+      crashes_.emplace(environment, options.session_timeout,
+                       std::bind_front(&Group::Remove, &group_));
+    }
     group_.Start();
     if (me) group_.Join(content_);
   }
@@ -192,6 +209,8 @@ class ZooKeeperContender final : public Contender, public Group::Listener {
   }
 
   void OnMembers(const std::optional<Members>& members) override {
+    if (crashes_)
+      crashes_->Update(AddressesOf(members.value_or(Members())), own_);
     // OnMembershipLost also reports a lost session, but the caller must stop
     // acting as the leader first.
     std::optional<Leader> leader;
@@ -233,6 +252,7 @@ class ZooKeeperContender final : public Contender, public Group::Listener {
   bool elected_ = false;
   bool deposed_ = false;
   Group group_;
+  std::optional<CrashWatch> crashes_;
 };
 
 class ZooKeeperAnnouncement final : public Announcement,
@@ -285,7 +305,8 @@ std::unique_ptr<Detector> NewDetector(io::Environment& environment,
   if (location.zookeeper) {
     return std::make_unique<ZooKeeperDetector>(
         environment,
-        GroupOptions{*location.zookeeper, location.zk_session_timeout},
+        GroupOptions{*location.zookeeper, location.zk_session_timeout,
+                     ClusterRecordPath(*location.zookeeper)},
         std::move(on_leader));
   }
   if (!location.names.empty()) {
@@ -315,8 +336,8 @@ std::unique_ptr<Announcement> NewZooKeeperAnnouncement(
 std::unique_ptr<Contender> NewZooKeeperContender(
     io::Environment& environment, GroupOptions options,
     const std::optional<MasterInfo>& me, Contender::Listener* listener) {
-  return std::make_unique<ZooKeeperContender>(environment, std::move(options),
-                                              me, listener);
+  return std::make_unique<ZooKeeperContender>(environment, options, me,
+                                              listener);
 }
 
 std::unique_ptr<Contender> NewStandaloneContender(

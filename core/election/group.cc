@@ -9,6 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "core/election/ensemble_session.h"
+#include "io/urgent_session.h"
 
 namespace quorate::election {
 namespace {
@@ -22,6 +24,13 @@ constexpr size_t kMaxMembers = 1000;
 std::string DoesNotAnswer(const ZooKeeperUrl& url) {
   return absl::StrCat("ZooKeeper at ", absl::StrJoin(url.servers, ","),
                       " does not answer");
+}
+
+std::string DescribeRefusal(const absl::Status& error) {
+  return absl::StrCat(error.message(),
+                      absl::IsPermissionDenied(error)
+                          ? "; check the user and password in the zk:// URL"
+                          : "");
 }
 
 // After each connection or reconnection, the group ensures that the path
@@ -38,11 +47,16 @@ class Group::Core final : public io::CoordinationSession::Listener {
         listener_(listener) {}
 
   void Start() {
-    auto session = environment_.coordination().Connect(
-        {.servers = options_.url.servers,
-         .session_timeout = options_.session_timeout,
-         .credentials = options_.url.credentials},
-        this);
+    doubt_.clear();
+    auto session = OpenSession(environment_,
+                               {.url = options_.url,
+                                .timeout = options_.session_timeout,
+                                .anchor = options_.anchor,
+                                .on_doubt =
+                                    [this](const std::string& doubt) {
+                                      ReportProblem(doubt_ = doubt);
+                                    }},
+                               this);
     if (!session.ok()) {
       environment_.Exit(
           io::kExitFailure,
@@ -50,16 +64,25 @@ class Group::Core final : public io::CoordinationSession::Listener {
       return;
     }
     session_ = *std::move(session);
+    if (content_) io::Prioritize(*session_);
     unanswered_ =
         environment_.clock().RunAfter(options_.session_timeout, [this] {
           ReportUnknown();
-          ReportProblem(DoesNotAnswer(options_.url));
+          if (doubt_.empty()) ReportProblem(DoesNotAnswer(options_.url));
         });
   }
 
   void Join(std::string content) {
     content_ = std::move(content);
+    if (session_ != nullptr) io::Prioritize(*session_);
     if (connected_ && read_) Create();
+  }
+
+  // The node is deleted after the next read, which shows its current owner.
+  void Remove(int32_t sequence) {
+    if (!owners_.contains(sequence)) return;
+    dead_owner_ = owners_.at(sequence);
+    if (connected_) Read();
   }
 
   void OnConnected(int64_t session_id) override {
@@ -126,7 +149,8 @@ class Group::Core final : public io::CoordinationSession::Listener {
     if (absl::IsUnavailable(status) || absl::IsAborted(status)) return;
     LOG(WARNING) << "ZooKeeper group " << options_.url.path << ": " << status;
     ReportProblem(absl::StrCat("ZooKeeper refused an operation on ",
-                               options_.url.path, ": ", status.message()));
+                               options_.url.path, ": ",
+                               DescribeRefusal(status)));
     retry_ = environment_.clock().RunAfter(kGroupRetryDelay, [this] {
       if (connected_) EnsurePath(options_.url.path.find('/', 1));
     });
@@ -162,7 +186,7 @@ class Group::Core final : public io::CoordinationSession::Listener {
 
   void Fetch(uint64_t generation, const std::string& name) {
     ++missing_;
-    session_->Get(absl::StrCat(options_.url.path, "/", name), nullptr,
+    session_->Get(PathOf(name), nullptr,
                   [this, generation, name](absl::StatusOr<io::Znode> znode) {
                     if (generation != generation_) return;
                     if (znode.ok()) {
@@ -183,8 +207,13 @@ class Group::Core final : public io::CoordinationSession::Listener {
     read_ = true;
     Members members;
     std::optional<int32_t> own;
+    owners_.clear();
     for (const auto& [name, node] : nodes_) {
+      if (node.owner == dead_owner_) DeleteDead(name);
+      if (node.owner == 0 && (content_ || joined_)) DeleteCopy(name);
+      if (node.owner == 0) continue;
       members[node.sequence] = node.content;
+      owners_[node.sequence] = node.owner;
       if (node.owner == session_id_) own = node.sequence;
     }
     // The listener never destroys this object in a callback: it outlives the
@@ -207,7 +236,42 @@ class Group::Core final : public io::CoordinationSession::Listener {
       listener_->OnMembers(reported_);
     }
     if (content_.has_value() && !joined_.has_value()) return Create();
-    ReportProblem("");
+    ReportProblem(nodes_.contains(kept_copy_) ? kept_copy_problem_ : "");
+  }
+
+  std::string PathOf(const std::string& name) const {
+    return absl::StrCat(options_.url.path, "/", name);
+  }
+
+  void DeleteDead(const std::string& name) {
+    session_->Delete(PathOf(name), -1, [this, name](const auto& status) {
+      // The read after the next connection repeats this.
+      if (absl::IsUnavailable(status)) return;
+      dead_owner_.reset();
+      LOG_IF(INFO, status.ok()) << "removed the znode " << PathOf(name)
+                                << ", whose process has ended";
+      LOG_IF(WARNING, !status.ok() && !absl::IsNotFound(status))
+          << "cannot remove a dead leader's znode, and so waits for its "
+             "session to expire: "
+          << DescribeRefusal(status);
+    });
+  }
+
+  void DeleteCopy(const std::string& name) {
+    session_->Delete(PathOf(name), -1, [this, name](const auto& status) {
+      LOG_IF(WARNING, status.ok())
+          << "removed the znode " << PathOf(name) << ", which had no session";
+      if (status.ok() || absl::IsNotFound(status) ||
+          absl::IsUnavailable(status) || absl::IsAborted(status))
+        return;
+      kept_copy_ = name;
+      kept_copy_problem_ = absl::StrCat(
+          "ZooKeeper's znode ", PathOf(name),
+          " has no session, as after a copy, and misleads other clients; "
+          "delete it by hand, because ZooKeeper refused that (",
+          status.message(), ")");
+      if (joined_) ReportProblem(kept_copy_problem_);
+    });
   }
 
   void ReportProblem(const std::string& message) {
@@ -219,7 +283,7 @@ class Group::Core final : public io::CoordinationSession::Listener {
   void Create() {
     if (creating_ || joined_.has_value()) return;
     creating_ = true;
-    session_->Create(absl::StrCat(options_.url.path, "/", prefix_), *content_,
+    session_->Create(PathOf(prefix_), *content_,
                      {.ephemeral = true, .sequential = true},
                      [this](absl::StatusOr<std::string> path) {
                        creating_ = false;
@@ -236,6 +300,7 @@ class Group::Core final : public io::CoordinationSession::Listener {
     connected_ = read_ = creating_ = false;
     ++generation_;
     nodes_.clear();
+    dead_owner_.reset();
     expiry_.Cancel();
     retry_ =
         environment_.clock().RunAfter(kGroupRetryDelay, [this] { Start(); });
@@ -284,6 +349,12 @@ class Group::Core final : public io::CoordinationSession::Listener {
   uint64_t generation_ = 0;
   size_t missing_ = 0;  // Fetches under way.
   std::map<std::string, Node> nodes_;
+  std::map<int32_t, int64_t> owners_;  // As of the last complete read.
+  std::optional<int64_t> dead_owner_;  // Its node is to be deleted.
+  // The name of a persistent node that could not be deleted, and the message.
+  std::string kept_copy_;
+  std::string kept_copy_problem_;
+  std::string doubt_;                   // See SessionOptions::on_doubt.
   std::optional<std::string> content_;  // The content of a pending Join.
   std::optional<int32_t> joined_;
   std::optional<Members> reported_;
@@ -304,5 +375,6 @@ Group::Group(io::Environment& environment, GroupOptions options,
 Group::~Group() = default;
 void Group::Start() { core_->Start(); }
 void Group::Join(std::string content) { core_->Join(std::move(content)); }
+void Group::Remove(int32_t sequence) { core_->Remove(sequence); }
 
 }  // namespace quorate::election

@@ -27,15 +27,24 @@ struct GroupOptions {
   // A session that is disconnected that long counts as expired, even if the
   // servers would still accept it.
   io::Duration session_timeout = std::chrono::seconds(10);
+  // As in SessionOptions.
+  std::string anchor = "/";
+  // Whether a contender removes the znode of a leader that has crashed.
+  bool fast_failover = true;
 };
 
 // Returns a message like "ZooKeeper at z1:2181,z2:2181 does not answer".
 std::string DoesNotAnswer(const ZooKeeperUrl& url);
 
-// Maps each member's sequence number to the content of its node. Only nodes
-// named `<label>_<10 digits>` (or just 10 digits for an empty label) count;
-// other nodes are ignored. ZooKeeper's sequence numbers have 32 bits: after an
-// overflow they are negative and sort before all earlier ones.
+// Returns the error's message, with the remedy if access was denied.
+std::string DescribeRefusal(const absl::Status& error);
+
+// Maps each member's sequence number to the content of its node. Only ephemeral
+// nodes named `<label>_<10 digits>` (or just 10 digits for an empty label)
+// count. A persistent one is left from a copy of the znodes, and members delete
+// it, because Mesos' own detectors would follow it. ZooKeeper's sequence
+// numbers have 32 bits: after an overflow they are negative and sort before all
+// earlier ones.
 using Members = std::map<int32_t, std::string>;
 
 class Group {
@@ -69,6 +78,9 @@ class Group {
   // Joins with `content` as soon as the session is connected. Call it again
   // only after OnMembershipLost.
   void Join(std::string content);
+  // Deletes another member's node, unless it has a new owner by then. If that
+  // is refused, the node stays until its session expires.
+  void Remove(int32_t sequence);
 
  private:
   class Core;

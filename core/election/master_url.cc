@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/flags/text.h"
@@ -88,37 +89,24 @@ absl::Status AddServer(absl::string_view text, absl::string_view item,
   return absl::OkStatus();
 }
 
-}  // namespace
-
-std::string WithoutPassword(absl::string_view url) {
-  const auto at = url.rfind('@');
-  const auto colon = url.find(':', url.find("://") == absl::string_view::npos
-                                       ? 0
-                                       : url.find("://") + 3);
-  if (at == absl::string_view::npos || colon > at) return std::string(url);
-  return absl::StrCat(url.substr(0, colon + 1), "****", url.substr(at));
-}
-
-absl::StatusOr<ZooKeeperUrl> ParseZooKeeperUrl(absl::string_view text) {
-  absl::string_view rest = flags::Trim(text);
-  if (!absl::ConsumePrefix(&rest, kScheme)) {
-    return Bad(text, "does not begin with zk://");
-  }
+// `rest` follows the scheme of `text`. Its credentials end at `at`, unless that
+// is npos.
+absl::StatusOr<ZooKeeperUrl> ParseAt(absl::string_view text,
+                                     absl::string_view rest, size_t at) {
   ZooKeeperUrl url;
-  const auto slash = rest.find('/');
-  if (slash == absl::string_view::npos) {
-    return Bad(text, "has no path; each cluster needs its own");
-  }
-  if (const auto at = rest.substr(0, slash).rfind('@');
-      at != absl::string_view::npos) {
+  if (at != absl::string_view::npos) {
     url.credentials = std::string(rest.substr(0, at));
     rest.remove_prefix(at + 1);
     const auto colon = url.credentials.find(':');
-    if (colon == std::string::npos || colon == 0) {
+    if (colon == std::string::npos || colon == 0 ||
+        absl::StrContains(url.credentials, absl::StrCat(",", kScheme))) {
       return absl::InvalidArgumentError(absl::StrCat(
           "the credentials before '@' in a zk:// URL are user:password, as in "
           "zk://user:password@10.0.0.1:2181/mesos"));
     }
+  }
+  if (!absl::StrContains(rest, '/')) {
+    return Bad(text, "has no path; each cluster needs its own");
   }
   const std::vector<std::string> items = flags::SplitList(rest, ",");
   for (const std::string& item : items) {
@@ -130,13 +118,52 @@ absl::StatusOr<ZooKeeperUrl> ParseZooKeeperUrl(absl::string_view text) {
   if (!absl::StrContains(last, '/') && !absl::StrContains(last, ':')) {
     return Bad(text, "has a comma after its path");
   }
-  if (url.path.empty()) {
-    return Bad(text, "has no path; each cluster needs its own");
-  }
   if (url.servers.size() > kMaxServers) {
     return Bad(text, absl::StrCat("names more than ", kMaxServers, " servers"));
   }
   return url;
+}
+
+// An '@' behind the first slash is a part of the path, as in
+// "zk://host:2181/a@b/c", or ends a password with a slash, as in
+// "zk://user:42/x@host/c". This returns whether it is the former.
+bool HasAtInPath(absl::string_view rest) {
+  const absl::string_view head = rest.substr(0, rest.find('/'));
+  const absl::string_view tail = rest.substr(rest.rfind('@') + 1);
+  if (!absl::StrContains(head, ':')) return true;
+  if (tail.substr(0, tail.find('/')).find_first_of(":,") != tail.npos)
+    return false;
+  const absl::string_view host = head.substr(0, head.rfind(':'));
+  return !absl::StrContains(tail, '/') || absl::EndsWith(head, ":2181") ||
+         host.find_first_of(".,@") != host.npos;
+}
+
+}  // namespace
+
+std::string WithoutPassword(absl::string_view url) {
+  const auto at = url.rfind('@');
+  auto colon = url.find(':');
+  const std::string first = absl::AsciiStrToLower(flags::Trim(url));
+  for (const char* scheme : {"zk://", "http://", "https://", "file://"}) {
+    if (first.starts_with(scheme)) colon = url.find(':', colon + 1);
+  }
+  if (at == absl::string_view::npos || colon > at) return std::string(url);
+  return absl::StrCat(url.substr(0, colon + 1), "****", url.substr(at));
+}
+
+absl::StatusOr<ZooKeeperUrl> ParseZooKeeperUrl(absl::string_view text) {
+  absl::string_view rest = flags::Trim(text);
+  if (!absl::ConsumePrefix(&rest, kScheme)) {
+    return Bad(text, "does not begin with zk://");
+  }
+  const size_t at = rest.rfind('@');
+  const size_t slash = rest.find('/');
+  if (at != rest.npos && slash < at && HasAtInPath(rest)) {
+    auto url = ParseAt(text, rest, rest.substr(0, slash).rfind('@'));
+    // This error is not shown, because it may quote a password.
+    if (url.ok()) return url;
+  }
+  return ParseAt(text, rest, at);
 }
 
 absl::StatusOr<std::vector<HostAndPort>> ParseMasters(absl::string_view text) {
@@ -151,6 +178,9 @@ absl::StatusOr<std::vector<HostAndPort>> ParseMasters(absl::string_view text) {
     if (colon == absl::string_view::npos || !IsHost(part.substr(0, colon)) ||
         part.find(':') != colon ||
         !ParsePort(part.substr(colon + 1), &master.port)) {
+      // Splitting the text may have cut a password apart.
+      if (absl::StrContains(absl::StrReplaceAll(text, {{"master@", ""}}), '@'))
+        part = text;
       return absl::InvalidArgumentError(
           absl::StrCat("'", flags::Printable(WithoutPassword(part)),
                        "' is not host:port; expected something like ",

@@ -56,6 +56,34 @@ TEST(ZooKeeperUrl, KeepsThePasswordOutOfMessages) {
   }
 }
 
+TEST(ZooKeeperUrl, APasswordMayHaveAnyCharacter) {
+  for (const std::string password :
+       {"Qx7/9wZ", "42/9wZ", "2181/9wZ", "/9wZ", "//9wZ", "a@b/9wZ", "a,b/9wZ",
+        "9wZ:/@,?# %", "zk://9wZ", "9wZ/"}) {
+    const std::string login = "me:" + password;
+    const auto url = ParseZooKeeperUrl("zk://" + login + "@h:1,i:2/m");
+    ASSERT_TRUE(url.ok()) << password << ": " << url.status();
+    EXPECT_EQ(url->credentials, login);
+    EXPECT_EQ(url->path, "/m");
+    for (const std::string& bad :
+         {"zk://" + login + "@h:0/m", "zk://" + login + "@h:1",
+          login + "@h:1/m", "zk:/" + login + "@h:1/m"}) {
+      const absl::Status error = ParseMasterUrl(bad).status();
+      EXPECT_FALSE(error.ok()) << bad;
+      EXPECT_EQ(error.message().find("9wZ"), std::string::npos) << error;
+    }
+  }
+  EXPECT_EQ(ParseZooKeeperUrl("zk://me:42/9wZ@h/m")->credentials, "me:42/9wZ");
+}
+
+TEST(ZooKeeperUrl, APathMayHaveAnAtSign) {
+  for (const std::string start :
+       {"zk://h", "zk://h:2181", "zk://10.0.0.1:1", "zk://u:p@h:1"}) {
+    for (const char* path : {"/a@b", "/a@b/c"})
+      EXPECT_EQ(ParseZooKeeperUrl(start + path)->path, path) << start;
+  }
+}
+
 TEST(ZooKeeperUrl, WithoutPassword) {
   EXPECT_EQ(WithoutPassword("zk://u:p@h:1/m"), "zk://u:****@h:1/m");
   EXPECT_EQ(WithoutPassword("zk://h:1,i:2/m"), "zk://h:1,i:2/m");

@@ -93,6 +93,15 @@ class Framework {
   // value that does not parse, ends the process with that message.
   virtual absl::StatusOr<std::unique_ptr<Leader>> Lead(const Term& term) = 0;
 
+  // Called during a term whose store refuses all changes, so that the Leader
+  // cannot answer. The result gets the GET and HEAD requests instead. It must
+  // act only through `frozen` and `copy`; see read_only_view.h. Without a
+  // result, those requests get a 503.
+  virtual std::unique_ptr<Leader> View(io::Environment& /*frozen*/,
+                                       store::Store& /*copy*/) {
+    return nullptr;
+  }
+
   // Formats the host's own errors (502, 503). The default body is
   // {"message": message}.
   virtual http::Response Error(int status, absl::string_view message) const;

@@ -21,6 +21,7 @@
 #include "core/build/release.h"
 #include "core/framework_host/dispatcher.h"
 #include "core/framework_host/isolation_watch.h"
+#include "core/framework_host/read_only_view.h"
 #include "core/framework_host/replica_report.h"
 #include "core/framework_host/request_audit.h"
 #include "core/framework_host/session_relay.h"
@@ -106,6 +107,13 @@ http::ServerOptions RequiringHost(http::ServerOptions options) {
   return options;
 }
 
+store::StoreOptions StoreOf(const FrameworkHostOptions& options) {
+  store::StoreOptions store = options.store;
+  if (const auto& masters = options.master.zookeeper)
+    store.masters_path = masters->path;
+  return store;
+}
+
 std::string RouteKey(absl::string_view method, absl::string_view path) {
   return absl::StrCat(method == "HEAD" ? "GET" : method, " ",
                       absl::StripSuffix(path, "/"));
@@ -123,7 +131,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
         security_(environment, options_.security, options_.hostname),
         server_(environment.clock(), RequiringHost(options_.http),
                 passwords_.Before(std::bind_front(&Core::Route, this))),
-        candidate_(environment, options_.store, options_.name,
+        candidate_(environment, StoreOf(options_), options_.name,
                    {address_, options_.advertise}, this),
         dispatcher_(environment,
                     {.via_header = ViaHeader(),
@@ -228,7 +236,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   const auth::Security& security() const { return security_; }
   Framework* framework() const { return framework_.get(); }
   std::string DescribeReplicas() {
-    return ReplicasJson(address_, candidate_.log());
+    return ReplicasJson(address_, candidate_.log(), candidate_.problem());
   }
   Leader* leader() const { return leader_.get(); }
   const Term* term() const { return term_ ? &*term_ : nullptr; }
@@ -415,7 +423,9 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
 
   void ServeAsLeader(http::Request request, http::Responder client) override {
     const bool reads = request.method == "GET" || request.method == "HEAD";
-    auto sink = std::make_unique<LeaderSink>(std::move(client), responses_);
+    Leader* const view = reads || IsReport(request) ? View() : nullptr;
+    auto sink = std::make_unique<LeaderSink>(
+        std::move(client), view != nullptr ? view_responses_ : responses_);
     if (!reads) sink->AnswerIfStuck(environment_.clock());
     if (!reads && candidate_.log() != nullptr && IsFromUser(request))
       sink->HoldUntilAnswered(candidate_.log()->BeginUserRequest(
@@ -440,9 +450,9 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
                                 request.path.ends_with("/delete") ||
                                 request.path.ends_with("::stop");
     // A read waits for all earlier changes.
-    if (!reads || term_->store.pending_bytes() > 0) {
-      const std::string obstacle =
-          WriteObstacle(address_, candidate_.log(), reads || may_free_space);
+    if (view == nullptr &&
+        (!reads || term_->store.pending_bytes() > 0 || view_)) {
+      const std::string obstacle = Obstacle(reads || may_free_space);
       if (!obstacle.empty()) return responder.Send(Error(503, obstacle));
     }
     if (reads && rules_ != nullptr) {
@@ -455,17 +465,45 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
                 "The store is not keeping up with earlier changes, so this one "
                 "was refused. Try again later."));
     }
-    leader_->Serve(std::move(request), std::move(responder));
+    (view != nullptr ? *view : *leader_)
+        .Serve(std::move(request), std::move(responder));
   }
 
-  // The barrier keeps a deposed leader from handing out a stale state.
+  // Says why the store takes no changes, or returns "".
+  std::string Obstacle(bool may_use_last_room) const {
+    const std::string refusal = candidate_.write_refusal();
+    return refusal.empty()
+               ? WriteObstacle(address_, candidate_.log(), may_use_last_room)
+               : refusal + ".";
+  }
+
+  // Returns what answers reads in place of the leader, if anything does.
+  Leader* View() {
+    if (!view_ && !candidate_.write_refusal().empty()) {
+      view_.emplace(environment_, *framework_, term_->store.state());
+      view_responses_ = std::make_shared<TermResponses>(*responses_);
+    }
+    return view_ ? view_->leader() : nullptr;
+  }
+
+  void EndView() {
+    if (!view_) return;
+    view_responses_->after_end =
+        Error(503, "The state of the store has changed. Try again.");
+    view_.reset();
+  }
+
+  // The barrier keeps a deposed leader from handing out a stale state. A
+  // refused write would hold it up, but is itself repeated and checked every
+  // second.
   void ServeBackup(http::Responder responder) {
     const auto shared = std::make_shared<http::Responder>(std::move(responder));
-    term_->store.Commit({}, [this, shared] {
+    const auto send = [this, shared] {
       shared->Send(http::Response::Ok(
           store::EncodeBackup(options_.name, term_->store.state()),
           "application/octet-stream"));
-    });
+    };
+    view_ ? send() : term_->store.Commit({}, send);
   }
 
   void ServeTask(const http::Request& request, http::Responder responder) {
@@ -508,8 +546,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   }
 
   std::optional<http::Response> AnswerWhileStuck() {
-    const std::string obstacle =
-        WriteObstacle(address_, candidate_.log(), /*may_use_last_room=*/true);
+    const std::string obstacle = Obstacle(/*may_use_last_room=*/true);
     if (obstacle.empty()) return std::nullopt;
     return Error(503, obstacle + " The request may still take effect then.");
   }
@@ -520,7 +557,9 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     term_check_ = environment_.clock().RunAfter(
         rests ? kLoneTermCheckInterval : IsolationWatch::kTick,
         [this] { CheckTerm(); });
-    if (isolation_.OnTick(isolation) && candidate_.HasStandby()) {
+    // No successor could begin its term while the store refuses writes.
+    if (isolation_.OnTick(isolation) && candidate_.HasStandby() &&
+        candidate_.write_refusal().empty()) {
       isolation_.OnHandover();
       handed_over_at_ = environment_.clock().Now();
       Abdicate(isolation);
@@ -534,6 +573,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   }
 
   void OnLeaderChanged() override {
+    if (candidate_.write_refusal().empty()) EndView();
     dispatcher_.OnLeaderChanged();
     WarnWhileLeaderless();
   }
@@ -550,6 +590,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
         Error(503,
               "This instance lost leadership. The request may or may not have "
               "taken effect; check, and try again.");
+    EndView();
     tasks_.reset();
     leader_.reset();
     term_.reset();
@@ -594,6 +635,8 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   std::optional<Term> term_;
   std::shared_ptr<TermResponses> responses_;
   std::unique_ptr<Leader> leader_;
+  std::shared_ptr<TermResponses> view_responses_;
+  std::optional<ReadOnlyView> view_;
   std::optional<TaskProxy> tasks_;  // Created on first use in each term.
   IsolationWatch isolation_;
   io::Instant handed_over_at_;

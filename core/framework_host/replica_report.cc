@@ -27,7 +27,8 @@ std::vector<log::LogStatus::Peer> ReplicasOf(const std::string& address,
 
 }  // namespace
 
-std::string ReplicasJson(const std::string& address, const log::LogNode* log) {
+std::string ReplicasJson(const std::string& address, const log::LogNode* log,
+                         const std::string& store_problem) {
   std::string text;
   json::JsonWriter out(&text);
   const auto write = [&out](const log::LogStatus::Peer& replica,
@@ -62,6 +63,10 @@ std::string ReplicasJson(const std::string& address, const log::LogNode* log) {
   for (const auto& [at, reason, remedy] : status.refusals) {
     if (!remedy.empty())
       write({.address = at, .state = "foreign"}, reason, remedy);
+  }
+  if (log == nullptr && !store_problem.empty()) {
+    write({.address = address, .state = "refused"}, store_problem,
+          "correct that in ZooKeeper; no restart is needed");
   }
   out.EndArray().EndObject();
   return text;

@@ -12,8 +12,9 @@ namespace quorate::framework_host {
 inline constexpr char kReplicasPath[] = "/quorate/replicas";
 
 // Describes the replicas as the leader at `address` sees them. `log` is null if
-// the state is in ZooKeeper.
-std::string ReplicasJson(const std::string& address, const log::LogNode* log);
+// the state is in ZooKeeper, whose problem is then listed like a replica's.
+std::string ReplicasJson(const std::string& address, const log::LogNode* log,
+                         const std::string& store_problem);
 
 // Explains that full disks leave the leader without a quorum for writes. Empty
 // if that is not so. The room that is left in their journals counts only if

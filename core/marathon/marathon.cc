@@ -1,5 +1,7 @@
 #include "core/marathon/marathon.h"
 
+#include <glog/logging.h>
+
 #include <memory>
 #include <optional>
 #include <string>
@@ -93,6 +95,7 @@ class MarathonLeader final : public framework_host::Leader {
 
   Engine& engine() { return *engine_; }
   const Api& api() const { return api_; }
+  Issuer* issuer() const { return issuer_.get(); }
 
  private:
   const std::unique_ptr<Engine> engine_;
@@ -122,14 +125,8 @@ class Marathon final : public framework_host::Framework {
 
   absl::StatusOr<std::unique_ptr<framework_host::Leader>> Lead(
       const framework_host::Term& term) override {
-    EngineOptions options = options_.engine;
-    if (options.webui_url.empty()) {
-      options.webui_url =
-          io::UrlPrefix(environment_.network()) + host_.address();
-    }
-    absl::StatusOr<std::unique_ptr<Engine>> engine = Engine::Recover(
-        environment_, term.store, host_.options().master, std::move(options),
-        [this](const std::string& reason) { host_.Abdicate(reason); });
+    absl::StatusOr<std::unique_ptr<Engine>> engine =
+        Recover(environment_, term.store);
     if (!engine.ok()) return engine.status();
     std::unique_ptr<Issuer> issuer;
     if (options_.new_acme_backend) {
@@ -137,17 +134,48 @@ class Marathon final : public framework_host::Framework {
           std::make_unique<Issuer>(environment_, term.store, (*engine)->state(),
                                    options_.new_acme_backend(environment_));
     }
-    ApiOptions api{.rules = options_.rules,
-                   .event_stream_max_outstanding_messages =
-                       options_.event_stream_max_outstanding_messages,
-                   .issuer = issuer.get(),
-                   .store = &term.store};
+    ApiOptions api = ApiOptionsOf(issuer.get(), term.store);
     return std::make_unique<MarathonLeader>(
         *std::move(engine), std::move(issuer), host_, environment_.clock(),
         std::move(api));
   }
 
+  // The view reads the certificates from the leader's issuer, because one of
+  // its own would order more. Its API has the real clock, for heartbeats.
+  std::unique_ptr<framework_host::Leader> View(io::Environment& frozen,
+                                               store::Store& copy) override {
+    absl::StatusOr<std::unique_ptr<Engine>> engine = Recover(frozen, copy);
+    if (!engine.ok()) {
+      LOG(ERROR) << "cannot read the stored state: " << engine.status();
+      return nullptr;
+    }
+    return std::make_unique<MarathonLeader>(
+        *std::move(engine), nullptr, host_, environment_.clock(),
+        ApiOptionsOf(static_cast<MarathonLeader*>(host_.leader())->issuer(),
+                     copy));
+  }
+
  private:
+  absl::StatusOr<std::unique_ptr<Engine>> Recover(io::Environment& environment,
+                                                  store::Store& store) {
+    EngineOptions options = options_.engine;
+    if (options.webui_url.empty()) {
+      options.webui_url =
+          io::UrlPrefix(environment_.network()) + host_.address();
+    }
+    return Engine::Recover(
+        environment, store, host_.options().master, std::move(options),
+        [this](const std::string& reason) { host_.Abdicate(reason); });
+  }
+
+  ApiOptions ApiOptionsOf(Issuer* issuer, store::Store& store) const {
+    return {.rules = options_.rules,
+            .event_stream_max_outstanding_messages =
+                options_.event_stream_max_outstanding_messages,
+            .issuer = issuer,
+            .store = &store};
+  }
+
   io::Environment& environment_;
   framework_host::FrameworkHost& host_;
   MarathonOptions options_;

@@ -172,6 +172,8 @@ struct MasterOptions {
   // histories together with the registry's. With `joining`, those of Marathon
   // and Chronos do anyway.
   std::map<std::string, uint16_t> other_logs = {};
+
+  bool zk_fast_failover = true;  // See election::CrashWatch.
 };
 
 }  // namespace quorate::master

@@ -57,6 +57,8 @@ class Candidate final : private Backend::Listener {
   std::optional<Instance> other_leader() const;
   // Why no leader is known, for the operator. May be empty.
   std::string problem() const { return backend_->problem(); }
+  // See Backend::write_refusal.
+  std::string write_refusal() const { return backend_->write_refusal(); }
   // The replica of the log; null with ZooKeeper. The owner passes it the links
   // that arrive at this instance's endpoint.
   log::LogNode* log() const { return backend_->log(); }

@@ -42,6 +42,16 @@ struct StoreOptions {
   // If false, the number of peers declares nothing; see LogOptions::quorum.
   bool log_declares_quorum = true;
   bool log_auto_initialize = true;
+
+  // The remaining options concern ZooKeeper.
+  bool zk_fast_failover = true;  // See election::CrashWatch.
+  // The ZooKeeper path of the masters that the store must belong to, or empty
+  // if they have none. A store that belongs to the former path is taken over.
+  std::string masters_path = {};
+  std::string former_masters_path = {};
+  // The address of this instance's host name, if it listens at another one.
+  // Other instances try it first.
+  std::optional<io::Endpoint> named_address = {};
 };
 
 // Where the replicated log is; `mesos-log --path` takes this directory.

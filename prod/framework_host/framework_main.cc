@@ -87,7 +87,8 @@ class FrameworkMain::Core {
 
   [[noreturn]] void Run(std::vector<std::string> arguments,
                         const framework_host::FrameworkFactory& new_framework) {
-    arguments = JoinFlagValues(arguments, {"force", "quiet", "check_config"});
+    arguments = JoinFlagValues(
+        arguments, {"force", "quiet", "check_config", "zk_fast_failover"});
     if (!arguments.empty() &&
         (arguments[0] == "backup" || arguments[0] == "restore")) {
       RunSubcommand(std::move(arguments));

@@ -133,9 +133,19 @@ void FrameworkHostFlags::AddStoreFlags(flags::FlagSet* flags) {
   flags
       ->Add(&zk_session_timeout_ms_,
             by_url ? "zk_session_timeout" : "zk_timeout",
-            "The ZooKeeper session timeout in milliseconds. A leader that "
-            "crashes is replaced after this time.")
+            "The ZooKeeper session timeout in milliseconds. A leader whose "
+            "host falls silent is replaced after this time.")
       .Check(CheckPositive);
+  flags->Add(&zk_fast_failover_, "zk_fast_failover",
+             "Whether a standby removes the znode of a leader whose process "
+             "has ended, instead of waiting for its session to expire.");
+  flags
+      ->Add(&former_masters_path_, "former_masters_path",
+            "After the masters have moved to another ZooKeeper path: the path "
+            "that they had. The state in ZooKeeper then passes to the masters "
+            "in --master.")
+      .ValueName("PATH")
+      .Check(options::CheckAbsolutePath);
   flags
       ->Add(&work_dir_, "work_dir",
             "Keeps the state in a replicated log in this directory, and elects "
@@ -186,6 +196,8 @@ absl::StatusOr<store::StoreOptions> FrameworkHostFlags::Store() const {
   }
   store::StoreOptions store;
   store.zk_session_timeout = std::chrono::milliseconds(zk_session_timeout_ms_);
+  store.zk_fast_failover = zk_fast_failover_;
+  store.former_masters_path = former_masters_path_.value_or("");
   store.work_dir = work_dir_.value_or("");
   store.log_declares_quorum = membership_.declared();
   store.log_auto_initialize = membership_.may_form();
@@ -200,6 +212,8 @@ absl::StatusOr<store::StoreOptions> FrameworkHostFlags::Store() const {
   }
   store.zookeeper = *master;
   store.zookeeper->path = zk_path_;
+  // `restore` must not reach another cluster's state by this default either.
+  store.masters_path = master->path;
   return store;
 }
 
@@ -235,19 +249,33 @@ FrameworkHostFlags::ForInstance() const {
   options->master_text = election::WithoutPassword(*masters);
   if (peers_) {
     RETURN_IF_ERROR(ResolvePeers(&*options));
-  } else if (options->store.zookeeper && options->bind.ip == kAnyIp) {
-    const auto ip = options::ResolveIp(options->hostname);
-    if (!ip.ok()) {
-      return InvalidFlag(
-          "hostname", absl::StrCat(ip.status().message(),
-                                   "; give a name that the other instances can "
-                                   "resolve, or --http_address"));
-    }
-    options->advertise.ip = *ip;
+  } else if (options->store.zookeeper) {
+    RETURN_IF_ERROR(AdvertiseHostname(&*options));
   }
   RETURN_IF_ERROR(
       membership_.Check("--peers", options->store.named_peers.size()));
   return options;
+}
+
+// With --http_address, a name that only clients can use is no error.
+absl::Status FrameworkHostFlags::AdvertiseHostname(
+    framework_host::FrameworkHostOptions* options) const {
+  const auto ip = options::ResolveIp(options->hostname);
+  if (options->bind.ip != kAnyIp) {
+    if (!ip.ok() || *ip == options->bind.ip) return absl::OkStatus();
+    // Debian's /etc/hosts maps the machine's own name to 127.0.1.1.
+    if (*ip == options->hostname || !absl::StartsWith(*ip, "127."))
+      options->store.named_address = {*ip, http_port_};
+    return absl::OkStatus();
+  }
+  if (!ip.ok()) {
+    return InvalidFlag(
+        "hostname", absl::StrCat(ip.status().message(),
+                                 "; give a name that the other instances can "
+                                 "resolve, or --http_address"));
+  }
+  options->advertise.ip = *ip;
+  return absl::OkStatus();
 }
 
 absl::Status FrameworkHostFlags::ResolvePeers(

@@ -33,6 +33,8 @@ class FrameworkHostFlags {
   void AddStoreFlags(flags::FlagSet* flags);
   absl::StatusOr<std::optional<election::ZooKeeperUrl>> GivenZooKeeper() const;
   absl::StatusOr<store::StoreOptions> Store() const;
+  absl::Status AdvertiseHostname(
+      framework_host::FrameworkHostOptions* options) const;
   absl::Status ResolvePeers(
       framework_host::FrameworkHostOptions* options) const;
 
@@ -44,6 +46,8 @@ class FrameworkHostFlags {
   std::optional<std::string> zk_;  // Or --zk_hosts.
   std::string zk_path_;
   uint32_t zk_session_timeout_ms_ = 10000;
+  bool zk_fast_failover_ = true;
+  std::optional<std::string> former_masters_path_;
   std::optional<std::string> work_dir_;
   std::optional<std::string> peers_;
   bool peers_follow_port_ = false;  // The cluster gives one port to all.

@@ -292,6 +292,66 @@ SCENARIO(ZooKeeper, ALeaderThatStopsIsSucceededAtOnce) {
   c.AwaitService();
 }
 
+// A standby removes the znode of a killed leader, unless its flag forbids that.
+SCENARIO(ZooKeeper, AKilledLeaderIsSucceededAtOnce) {
+  Cluster c(world, {.masters = 3, .quorum = 2, .agents = 1});
+  c.AwaitRegistered(60s);
+  world.RunFor(1s);
+  MasterNode& first = c.AwaitLeader(60s);
+  first.Kill();
+  c.AwaitLeaderOtherThan(first, 300ms);
+  for (MasterNode* master : c.masters()) {
+    master->Kill();
+    master->ChangeFlags([](auto& flags) { flags.zk_fast_failover = false; });
+    master->Restart();
+  }
+  MasterNode& second = c.AwaitLeader(kSession + kFailOver);
+  world.RunFor(kSession);
+  second.Kill();
+  world.RunFor(5s);
+  EXPECT_NOW(c.Leader() == nullptr);
+  c.AwaitService();
+}
+
+// A standby takes the leader for dead when a firewall begins to reject it. That
+// happens once, because it never connects again.
+SCENARIO(ZooKeeper, ARejectingFirewallCostsOneElection) {
+  Cluster c(world, {.masters = 3, .quorum = 2, .agents = 1});
+  c.Supervise();
+  c.AwaitRegistered(60s);
+  world.RunFor(1s);
+  MasterNode& old = c.AwaitLeader(60s);
+  const sim::Host& standby = OtherMasters(c, old)[world.seed() % 2];
+  c.network().Reject(standby.ip(), old.ip());
+  // The checkers accept a deposed leader only after such trouble.
+  c.zookeeper().BreakConnectionsOf(old);
+  const uint64_t epoch = c.AwaitLeaderOtherThan(old, 5s).epoch();
+  world.RunFor(5min);
+  EXPECT_NOW(c.AwaitLeader(1s).epoch() == epoch);
+  c.AwaitService();
+}
+
+// The first znode goes after each number of events of a launch, and once more
+// during the election that follows. The checkers of the log, the registry and
+// the tasks watch every step.
+SCENARIO(ZooKeeper, ALiveLeaderLosesItsZnodeAtEveryStep) {
+  Cluster c(world, {.masters = 3, .quorum = 2, .agents = 1, .standby = true});
+  c.Supervise();
+  const auto remove_after = [&](int events) {
+    world.RunUntil([&] { return events-- <= 0; }, 1min);
+    const std::string path = c.zookeeper_path();
+    c.zookeeper().Remove(path + "/" + c.zookeeper().List(path).at(0));
+  };
+  for (int step = 0; step < 150 && !world.failure(); ++step) {
+    c.AwaitRegistered(90s);
+    c.framework().Launch(absl::StrCat("task", step), "sleep 1");
+    remove_after(step % 50);
+    remove_after(step);
+    world.RunFor(2s);
+  }
+  c.AwaitService();
+}
+
 // An agent that reaches the leader but not ZooKeeper detects no leader once its
 // session expires. It stays with its current master: tasks keep running and new
 // ones start.

@@ -275,6 +275,114 @@ SCENARIO(Store, TheZnodesOfTheOriginalFrameworkAreRefused) {
   ExpectRefusal(world, only, "another implementation");
 }
 
+// The instance that moves the store ends those of its former cluster.
+SCENARIO(Store, BelongsToOneClusterUntilItIsMoved) {
+  KeyValueCluster c(world, StoreKind::kZooKeeper, 2);
+  FrameworkHostNode& old = c.group.AwaitLeader();
+  FrameworkHostNode& other = c.group.Other(old);
+  EXPECT_NOW(c.Put(old, "a", "1") == 200);
+  other.ChangeFlags([](auto& flags) { flags.master.zookeeper->path = "/new"; });
+  ExpectRefusal(world, other, "--former_masters_path=/mesos");
+  EXPECT_NOW(c.group.Leader() == &old);
+
+  old.may_exit = [](const sim::Process::Ended& ended) {
+    return absl::StrContains(ended.message, "belongs to the masters at /new");
+  };
+  other.ChangeFlags(
+      [](auto& flags) { flags.store.former_masters_path = "/mesos"; });
+  other.Restart();
+  EXPECT_SOON(old.Exited(io::kExitFailure), 1s);
+  EXPECT_NOW(c.Get(other, "a").body == "1");
+}
+
+// A store of 3.4 has no record, and masters that left ZooKeeper have no path.
+SCENARIO(Store, WorksWithoutARecordOrAPathOfTheMasters) {
+  KeyValueCluster c(world, StoreKind::kZooKeeper, 1);
+  FrameworkHostNode& only = c.group.AwaitLeader();
+  EXPECT_NOW(c.Put(only, "a", "1") == 200);
+  only.Kill();
+  if (world.seed() % 2 == 0) {
+    c.cluster.zookeeper().Remove("/keyvalue/masters");
+    c.cluster.zookeeper().Restrict("/keyvalue", "other:secret");
+  } else {
+    only.ChangeFlags([](auto& flags) { flags.master.zookeeper.reset(); });
+  }
+  only.Restart();
+  EXPECT_NOW(c.Get(c.group.AwaitLeader(), "a").body == "1");
+}
+
+SCENARIO(Store, IsNotCreatedWhileOnlyAStandaloneServerAnswers) {
+  KeyValueCluster c(world, StoreKind::kZooKeeper, 1);
+  FrameworkHostNode& only = c.group.AwaitLeader();
+  EXPECT_NOW(c.Put(only, "a", "1") == 200);
+  const std::vector<sim::Host*>& servers = c.cluster.zookeepers();
+  const sim::Ensemble& alone = c.cluster.zookeeper().Reinstall(*servers[0]);
+  servers[1]->LosePower();
+  only.Kill();
+  only.Restart();
+  world.RunFor(1min);
+  EXPECT_SAFE(alone.List("/").size() == 1);
+  EXPECT_NOW(absl::StrContains(c.Get(only, "a").body, "runs standalone"));
+  servers[1]->Boot();
+  EXPECT_NOW(c.Get(c.group.AwaitLeader(), "a").body == "1");
+}
+
+SCENARIO(Store, ThreeStandaloneServersGetOneStore) {
+  KeyValueCluster c(world, StoreKind::kZooKeeper);
+  size_t stores = 0;
+  std::vector<const sim::Ensemble*> all;
+  for (const sim::Host* server : c.cluster.zookeepers())
+    all.push_back(&c.cluster.zookeeper().Reinstall(*server));
+  world.RunFor(30s);
+  for (const sim::Ensemble* each : all)
+    stores += each->List("/keyvalue").empty() ? 0 : 1;
+  EXPECT_SAFE(stores == 1);
+  for (const FrameworkHostNode* node : c.group.instances())
+    EXPECT_NOW(c.Put(*node, "a", "1") == 200);
+}
+
+SCENARIO(Store, ACopiedCandidateThatCannotBeDeletedIsNamed) {
+  KeyValueCluster c(world, StoreKind::kZooKeeper, 1);
+  FrameworkHostNode& only = c.group.AwaitLeader();
+  const std::string copy = "/keyvalue/candidates/candidate_-000000001";
+  only.Pause();
+  EXPECT_NOW(ZooKeeperClient(world, c).Run(
+      {{Operation::Kind::kCreate, copy, R"({"endpoint":"10.9.9.9:1"})"}}));
+  c.cluster.zookeeper().Restrict("/keyvalue/candidates", "other:secret");
+  only.Resume();
+  world.RunFor(1s);
+  const auto is_named = [&] {
+    return absl::StrContains(only.shell()->DescribeReplicas(), copy);
+  };
+  EXPECT_NOW(is_named());
+  EXPECT_NOW(c.Put(only, "a", "1") == 200);
+  c.cluster.zookeeper().Remove(copy);
+  EXPECT_SOON(!is_named(), 1s);
+}
+
+SCENARIO(Store, ARefusedWriteEndsNoTerm) {
+  KeyValueCluster c(world, StoreKind::kZooKeeper);
+  FrameworkHostNode& leader = c.group.AwaitLeader();
+  c.cluster.AwaitLeader(1min);
+  const uint64_t epoch = leader.epoch();
+  const auto refuse = [&](bool on) {
+    if (world.seed() % 2 == 0) {
+      c.cluster.zookeeper().faults.exceeds_quota = on;
+    } else {
+      c.cluster.zookeeper().Restrict("/keyvalue/store", on ? "other:x" : "");
+    }
+  };
+  refuse(true);
+  EXPECT_NOW(c.Put(leader, "a", "1") == 503);
+  world.RunFor(1min);
+  // This framework has no read-only view.
+  EXPECT_NOW(absl::StrContains(c.Get(leader, "a").body, "ZooKeeper refuses"));
+  refuse(false);
+  world.RunFor(2s);
+  EXPECT_NOW(c.Get(leader, "a").body == "1");
+  EXPECT_NOW(leader.epoch() == epoch);
+}
+
 // Runs WriteStore in a process on the host of `node`.
 absl::Status Restore(sim::World& world, FrameworkHostNode& node,
                      const store::State& state, bool overwrite) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <list>
 #include <optional>
 #include <string>
 #include <utility>
@@ -19,13 +18,14 @@
 #include "core/cli/status/network.h"
 #include "core/cli/status/problems.h"
 #include "core/cli/status/status_view.h"
-#include "core/cli/zookeeper_masters.h"
 #include "core/client/cluster.h"
 #include "core/client/deployments.h"
 #include "core/client/jobs.h"
 #include "core/client/maintenance.h"
 #include "core/client/quorum.h"
 #include "core/client/refusal.h"
+#include "core/election/cluster_record.h"
+#include "core/election/ensemble_survey.h"
 #include "core/election/master_url.h"
 #include "core/json/copy.h"
 
@@ -58,6 +58,8 @@ Without HOST, shows the schedule.
   --up              ends the maintenance of hosts that are down
   --cancel          removes hosts that are not down from the schedule
 )";
+
+constexpr io::Duration kLastAnswers = std::chrono::milliseconds(800);
 
 // Returns whether the framework can answer further requests.
 bool AddFramework(Session& session, const char* name,
@@ -93,29 +95,34 @@ bool AddFramework(Session& session, const char* name,
   return parts.back().health != Health::kUnavailable;
 }
 
-// Asks each server of the ensemble that --master names for a session.
-void AddZooKeeper(Session& session, std::vector<Part>& parts) {
+// Asks each server of the ensemble that --master names. Once half of them have
+// answered, the others get about a second.
+std::optional<Part> SurveyZooKeeper(Session& session) {
   const auto url = election::ParseZooKeeperUrl(session.servers().master);
-  if (!url.ok() || url->servers.size() < 2) return;
-  std::list<ZooKeeperMasters> lookups;
-  std::vector<std::string> silent;
-  size_t waiting = url->servers.size();
+  if (!url.ok() || url->servers.size() < 2) return std::nullopt;
+  const std::string anchor = election::ClusterRecordPath(*url);
+  io::Clock& clock = session.clock();
+  const io::Instant began = clock.Now();
+  std::optional<election::EnsembleSurvey> survey;
+  io::Timer end;
   session.Await<bool>([&](auto done) {
-    for (const std::string& server : url->servers) {
-      lookups.emplace_back(
-          session.environment(),
-          election::ZooKeeperUrl{{server}, url->credentials, url->path},
-          session.timeout(), [&, server, done](const auto& masters) {
-            const absl::Status& status = masters.status();
-            if (!status.ok() && !absl::IsNotFound(status) &&
-                !absl::IsPermissionDenied(status)) {
-              silent.push_back(server);
-            }
-            if (--waiting == 0) done(true);
-          });
-    }
+    const auto end_after = [&, done](io::Duration delay) {
+      end = clock.RunAfter(delay, [done] { done(true); });
+    };
+    end_after(session.timeout());
+    survey.emplace(session.environment(), *url, anchor, [&, end_after] {
+      if (survey->is_complete() || survey->was_refused()) return end_after({});
+      // Slow answers suggest that the last ones are only slower.
+      if (survey->has_half())
+        end_after(std::max(kLastAnswers, 2 * (clock.Now() - began)));
+    });
   });
-  parts.push_back(ZooKeeperPart(url->servers.size(), silent));
+  if (survey->was_refused()) {
+    return Part{"zookeeper", Health::kUnavailable,
+                "refuses this client; check the user and password in the "
+                "zk:// URL, and the servers' enforce.auth settings"};
+  }
+  return ZooKeeperPart(url->servers, survey->views(), anchor);
 }
 
 State AddMastersAndAgents(Session& session, std::vector<Part>& parts) {
@@ -231,13 +238,19 @@ void ShowStatus(Session& session) {
   bool ignore_apps = false;
   session.AddFlag(&ignore_apps, "ignore_apps");
   session.Parse({kStatusUsage});
+  const std::optional<Part> zookeeper = SurveyZooKeeper(session);
   std::vector<Part> parts;
   const State state =
       session.HasMaster() ? AddMastersAndAgents(session, parts) : State();
   const bool has_leader =
       !parts.empty() && WorstHealth(parts) != Health::kUnavailable;
   if (has_leader) AddSettingsNotes(session, parts.front());
-  AddZooKeeper(session, parts);
+  // ZooKeeper's trouble comes first, because it may cause that of the masters.
+  if (zookeeper) {
+    parts.insert(
+        zookeeper->health == Health::kHealthy ? parts.end() : parts.begin(),
+        *zookeeper);
+  }
   if (AddFramework(session, "chronos", session.FindChronos(), state, parts)) {
     const auto jobs = AskForPart<client::JobSummaryList>(
         session, session.chronos(), "/v1/scheduler/jobs/summary", "jobs",

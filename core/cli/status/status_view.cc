@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -81,6 +82,40 @@ Part ZooKeeperPart(size_t servers, const std::vector<std::string>& silent) {
   part.details.push_back(
       absl::StrCat("not serving: ", SomeOf(silent),
                    "; start ZooKeeper there, or check its network connection"));
+  return part;
+}
+
+Part ZooKeeperPart(const std::vector<std::string>& servers,
+                   const election::ServerViews& views,
+                   const std::string& anchor) {
+  const auto choice = election::ChooseServers(servers, views);
+  const std::set<std::string> listed(servers.begin(), servers.end());
+  std::vector<std::string> silent;
+  Lines strangers;
+  for (const std::string& server : listed) {
+    const auto view = views.find(server);
+    if (view == views.end()) {
+      silent.push_back(server);
+    } else if (!view->second.is_in_ensemble) {
+      strangers.push_back(absl::StrCat(
+          server, " runs standalone, with data of its own; ",
+          choice && choice->servers == std::vector{server}
+              ? "clients use only this server, so keep its data when you add "
+                "the server.N lines to each zoo.cfg"
+              : "stop it, add the server.N lines to its zoo.cfg, empty its "
+                "dataDir except for myid, and start it"));
+    } else if (view->second < choice->view) {
+      strangers.push_back(absl::StrCat(
+          server, " lacks ", anchor,
+          ", so it is of another ensemble; correct its zoo.cfg, or the URL"));
+    }
+  }
+  Part part = ZooKeeperPart(listed.size(), silent);
+  if (strangers.empty()) return part;
+  part.health = choice ? Health::kDegraded : Health::kUnavailable;
+  part.summary =
+      absl::StrCat("the ", listed.size(), " servers are not one ensemble");
+  part.details.insert(part.details.begin(), strangers.begin(), strangers.end());
   return part;
 }
 

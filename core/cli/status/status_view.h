@@ -14,6 +14,7 @@
 #include "core/client/deployments.h"
 #include "core/client/jobs.h"
 #include "core/client/quorum.h"
+#include "core/election/ensemble_survey.h"
 #include "core/json/value.h"
 
 namespace quorate::cli {
@@ -35,6 +36,10 @@ Part UnavailablePart(std::string name, const absl::Status& error);
 Part MastersPart(const std::vector<StatusReport>& reports);
 // `silent` names the servers that grant no session.
 Part ZooKeeperPart(size_t servers, const std::vector<std::string>& silent);
+// Also names the servers that are not of the ensemble that has `anchor`.
+Part ZooKeeperPart(const std::vector<std::string>& servers,
+                   const election::ServerViews& views,
+                   const std::string& anchor);
 // Says so if the metrics could not be read.
 Part AgentsPart(const State& state, const client::MasterMetrics& metrics,
                 const absl::Status& metrics_error);

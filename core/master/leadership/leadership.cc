@@ -7,6 +7,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/master/leadership/only_member_record.h"
 #include "io/transport/transport.h"
@@ -254,13 +255,10 @@ void Leadership::OnAnnouncementLost(const absl::Status& reason) {
 }
 
 void Leadership::JoinReplicas() {
-  election::ZooKeeperUrl replicas = *options_.zk;
-  replicas.path += "/log_replicas";
-  replicas_ = std::make_unique<election::Group>(
-      environment_,
-      election::GroupOptions{.url = std::move(replicas),
-                             .session_timeout = options_.zk_session_timeout},
-      "", this);
+  election::GroupOptions replicas = ZooKeeperGroup();
+  replicas.url.path += "/log_replicas";
+  replicas_ = std::make_unique<election::Group>(environment_,
+                                                std::move(replicas), "", this);
   replicas_->Start();
   replicas_->Join(ReplicaName());
 }
@@ -321,7 +319,10 @@ void Leadership::StopRecovering() {
 }
 
 election::GroupOptions Leadership::ZooKeeperGroup() const {
-  return {.url = *options_.zk, .session_timeout = options_.zk_session_timeout};
+  return {.url = *options_.zk,
+          .session_timeout = options_.zk_session_timeout,
+          .anchor = election::ClusterRecordPath(*options_.zk),
+          .fast_failover = options_.zk_fast_failover};
 }
 
 std::string Leadership::ReplicaName() const {
@@ -362,6 +363,11 @@ void Leadership::OnJoined(int32_t) {}
 
 void Leadership::OnMembershipLost(const absl::Status&) {
   replicas_->Join(ReplicaName());
+}
+
+// With --masters, the replicas find each other without ZooKeeper.
+void Leadership::OnProblem(const std::string& message) {
+  if (!elects_itself()) SetProblem(&replicas_problem_, message);
 }
 
 void Leadership::OnLeader(const std::optional<mesos::v1::MasterInfo>& leader) {
@@ -524,11 +530,13 @@ void Leadership::SetProblem(std::string* problem, const std::string& words) {
   if (*problem == words) return;
   *problem = words;
   LOG_IF(WARNING, !words.empty()) << words;
-  leadership_state_.election_problem = record_problem_;
-  if (!election_problem_.empty() && election_problem_ != record_problem_) {
-    absl::StrAppend(&leadership_state_.election_problem,
-                    record_problem_.empty() ? "" : "; ", election_problem_);
+  std::vector<std::string> all;
+  for (const std::string& each :
+       {record_problem_, election_problem_, replicas_problem_}) {
+    if (!each.empty() && std::ranges::count(all, each) == 0)
+      all.push_back(each);
   }
+  leadership_state_.election_problem = absl::StrJoin(all, "; ");
 }
 
 void Leadership::Apply(registry::Operation operation, OnApplied done) {

@@ -108,6 +108,7 @@ class Leadership final : public RegistryWriter,
   void OnMembers(const std::optional<election::Members>& members) override;
   void OnJoined(int32_t sequence) override;
   void OnMembershipLost(const absl::Status& reason) override;
+  void OnProblem(const std::string& message) override;
 
   // These read ZooKeeper's record of the cluster id and compare it with the
   // log.
@@ -179,6 +180,7 @@ class Leadership final : public RegistryWriter,
   io::Timer candidacy_timer_;
   std::string record_problem_;
   std::string election_problem_;
+  std::string replicas_problem_;
   std::unique_ptr<election::Contender> contender_;
   bool campaigning_ = false;  // True if `contender_` campaigns for this master.
   std::unique_ptr<election::Announcement> announcement_;

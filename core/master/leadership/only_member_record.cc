@@ -11,6 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/election/ensemble_session.h"
 
 namespace quorate::master {
 namespace {
@@ -47,11 +48,11 @@ void OnlyMemberRecord::Check() {
   timer_ =
       environment_.clock().RunAfter(kOnlyMemberInterval, [this] { Check(); });
   if (!is_forming && !is_outdated) return;
-  auto session = environment_.coordination().Connect(
-      {.servers = group_.url.servers,
-       .session_timeout = group_.session_timeout,
-       .credentials = group_.url.credentials},
-      this);
+  auto session = election::OpenSession(environment_,
+                                       {.url = group_.url,
+                                        .timeout = group_.session_timeout,
+                                        .anchor = group_.anchor},
+                                       this);
   // The election reports what is wrong with ZooKeeper.
   if (session.ok()) session_ = *std::move(session);
 }

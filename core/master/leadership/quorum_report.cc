@@ -274,7 +274,12 @@ class Reporter {
   // about to, and impossible without a majority.
   void OverrideRemedy(Problem* problem) const {
     const std::string& state = problem->kind;
-    if (state == "missing" && !HasLeader() && !MajorityIsHere()) {
+    if (state == "missing" && !report_.complete && !HasLeader() &&
+        !leadership_state_.election_problem.empty()) {
+      problem->remedy =
+          "it may well run, because masters find each other through ZooKeeper; "
+          "solve that problem first";
+    } else if (state == "missing" && !HasLeader() && !MajorityIsHere()) {
       problem->remedy = "start it, or check its network connection";
     } else if (state == "missing" && IsChanging()) {
       problem->remedy =
@@ -403,8 +408,10 @@ class Reporter {
   // Judges a master that is elected and still recovering.
   void JudgeRecovery() {
     const bool has_log = log_.state == LogStatus::State::kLeading;
-    if (has_log && !leadership_state_.election_problem.empty()) return;
-    const bool can_wait = has_log || report_.voters == 0 || MajorityIsHere();
+    const bool has_cause = !leadership_state_.election_problem.empty();
+    if (has_log && has_cause) return;
+    const bool can_wait =
+        has_log || has_cause || report_.voters == 0 || MajorityIsHere();
     Add(Severity::kCritical, "recovering",
         absl::StrCat("is elected, and does not lead yet",
                      Because(log_.explanation)),

@@ -50,6 +50,9 @@ class Backend {
   virtual std::optional<Instance> leader() const = 0;
   // Why no leader is known, for the operator. May be empty.
   virtual std::string problem() const = 0;
+  // Why ZooKeeper refuses this leader's writes, or empty. A change is announced
+  // with OnLeaderChanged.
+  virtual std::string write_refusal() const { return ""; }
   // The replica of the log; null with ZooKeeper.
   virtual log::LogNode* log() { return nullptr; }
 };

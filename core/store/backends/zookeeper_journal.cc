@@ -8,9 +8,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
+#include "core/election/ensemble_session.h"
 #include "core/election/group.h"
 #include "core/store/journal/journal.pb.h"
 #include "io/status_macros.h"
+#include "io/urgent_session.h"
 
 namespace quorate::store {
 namespace {
@@ -22,6 +24,18 @@ using ZnodeOrError = absl::StatusOr<io::Znode>;
 constexpr uint64_t kLoadWindow = 64;
 // The paths of the records that one write deletes stay below this size.
 constexpr size_t kMaxDeleteBytes = 32 << 10;
+
+// The first repetition is early, and tells a passing refusal from a lasting
+// one.
+constexpr io::Duration kFirstRepetition = std::chrono::milliseconds(100);
+constexpr io::Duration kRepetitionInterval = std::chrono::seconds(1);
+
+// Whether the result says what the znodes are like, and not that ZooKeeper has
+// refused the request as such.
+bool IsAboutZnodes(const absl::Status& status) {
+  return status.ok() || absl::IsNotFound(status) ||
+         absl::IsAlreadyExists(status) || absl::IsFailedPrecondition(status);
+}
 
 const absl::Status& StatusOf(const absl::Status& status) { return status; }
 template <typename T>
@@ -62,12 +76,12 @@ ZooKeeperJournal::ZooKeeperJournal(io::Environment& environment,
       options_(std::move(options)),
       callbacks_(std::move(callbacks)),
       head_path_(absl::StrCat(options_.url.path, "/store")) {
-  auto session = environment_.coordination().Connect(
-      {.servers = options_.url.servers,
-       .session_timeout = options_.session_timeout,
-       .credentials = options_.url.credentials,
-       .hides_nodes = true},
-      this);
+  auto session = election::OpenSession(environment_,
+                                       {.url = options_.url,
+                                        .timeout = options_.session_timeout,
+                                        .anchor = head_path_,
+                                        .hides_nodes = true},
+                                       this);
   if (!session.ok()) {
     connection_deadline_ = environment_.clock().RunAfter(
         io::Duration::zero(),
@@ -75,6 +89,7 @@ ZooKeeperJournal::ZooKeeperJournal(io::Environment& environment,
     return;
   }
   session_ = *std::move(session);
+  io::Prioritize(*session_);
   AwaitConnection();
 }
 
@@ -99,6 +114,7 @@ void ZooKeeperJournal::OnConnected(int64_t /*session_id*/) {
 void ZooKeeperJournal::OnDisconnected() {
   connected_ = false;
   ++generation_;
+  EndRefusals();
   AwaitConnection();
 }
 
@@ -123,13 +139,39 @@ std::function<void(Result)> ZooKeeperJournal::Guard(
       return AwaitConnection();
     }
     if (absl::IsAborted(status)) return Lose(status);
-    if (absl::IsPermissionDenied(status)) {
+    if (absl::IsPermissionDenied(status) && step_ != Step::kOpen) {
       return Fail(absl::PermissionDeniedError(
           absl::StrCat("ZooKeeper denies access (", status.message(),
                        "); check the credentials in the zk:// URL")));
     }
+    if (!IsAboutZnodes(status)) return OnRefused(status);
     callback(std::forward<Result>(result));
   };
+}
+
+void ZooKeeperJournal::OnRefused(const absl::Status& status) {
+  if (options_.candidate.empty()) return Fail(status);
+  ++generation_;
+  const bool lasts = std::exchange(was_refused_, true);
+  retry_ = environment_.clock().RunAfter(
+      lasts ? kRepetitionInterval : kFirstRepetition, [this] { Resume(); });
+  if (!lasts) return;
+  SetRefusal(absl::StrCat("ZooKeeper refuses to store changes below ",
+                          options_.url.path, ": ",
+                          election::DescribeRefusal(status)));
+}
+
+void ZooKeeperJournal::SetRefusal(std::string message) {
+  if (refusal_ == message) return;
+  LOG_IF(WARNING, !message.empty()) << message;
+  refusal_ = std::move(message);
+  callbacks_.on_refusal();
+}
+
+void ZooKeeperJournal::EndRefusals() {
+  was_refused_ = false;
+  retry_.Cancel();
+  SetRefusal("");
 }
 
 void ZooKeeperJournal::Resume() {
@@ -227,6 +269,7 @@ void ZooKeeperJournal::RequestRecords() {
   if (loaded_ == head_.next) {
     head_.hidden = head_.hidden || hiding_;  // The next write records it.
     step_ = Step::kOpen;
+    EndRefusals();
     return callbacks_.on_open(head_.epoch);
   }
   for (; requested_ < std::min(head_.next, loaded_ + kLoadWindow);
@@ -377,6 +420,7 @@ void ZooKeeperJournal::OnWriteRefused(const absl::Status& status) {
 }
 
 void ZooKeeperJournal::OnWritten() {
+  EndRefusals();
   const Head before = std::exchange(head_, write_->head);
   const bool confirms = std::exchange(write_, std::nullopt)->only_checks;
   if (step_ == Step::kTakingOver) return Load();

@@ -15,6 +15,9 @@
 // Confirm makes the same two checks and changes no znode. It is a
 // multi-operation because ZooKeeper orders those with all writes; a read may be
 // stale, even after a sync.
+//
+// An error that another leader would meet as well, such as an exceeded quota,
+// ends no term. The step is repeated until it succeeds.
 
 #ifndef QUORATE_CORE_STORE_BACKENDS_ZOOKEEPER_JOURNAL_H_
 #define QUORATE_CORE_STORE_BACKENDS_ZOOKEEPER_JOURNAL_H_
@@ -53,6 +56,8 @@ class ZooKeeperJournal final : public Journal,
     std::function<void(const absl::Status&)> on_lost;
     // The data is missing, damaged, foreign or protected.
     std::function<void(const absl::Status&)> on_failed;
+    // refusal() has changed.
+    std::function<void()> on_refusal = [] {};
   };
 
   // Starts to open the journal. `environment` outlives it.
@@ -64,6 +69,9 @@ class ZooKeeperJournal final : public Journal,
   void Append(std::string record, OnAppended done) override;
   bool Confirm(std::function<void()> done) override;
   void Truncate(uint64_t position) override;
+
+  // Why ZooKeeper keeps refusing the current step, or empty.
+  const std::string& refusal() const { return refusal_; }
 
  private:
   using Operation = io::CoordinationSession::Operation;
@@ -98,6 +106,9 @@ class ZooKeeperJournal final : public Journal,
   std::function<void(Result)> Guard(std::function<void(Result)> callback);
   void Resume();
   void AwaitConnection();
+  void OnRefused(const absl::Status& status);
+  void SetRefusal(std::string message);
+  void EndRefusals();
 
   void ReadHead();
   void OnHead(const absl::StatusOr<io::Znode>& znode);
@@ -142,6 +153,9 @@ class ZooKeeperJournal final : public Journal,
   std::function<void()> on_confirmed_;
   uint64_t truncate_to_ = 0;
 
+  bool was_refused_ = false;
+  std::string refusal_;
+  io::Timer retry_;
   io::Timer connection_deadline_;
   std::unique_ptr<io::CoordinationSession> session_;
 };

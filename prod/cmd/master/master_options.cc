@@ -214,6 +214,9 @@ void MasterFlags::AddTo(flags::FlagSet* flags) {
       ->Add(&zk_session_timeout, "zk_session_timeout",
             "How long ZooKeeper keeps the session of an unresponsive master.")
       .Check(CheckPositive);
+  flags->Add(&zk_fast_failover, "zk_fast_failover",
+             "Whether a standby removes the znode of a leader whose process "
+             "has ended, instead of waiting for its session to expire.");
   flags
       ->Add(&quorum, "quorum",
             "Majority of the masters: 1 of 1, 2 of 3, 3 of 5. Required with "
@@ -512,6 +515,7 @@ absl::StatusOr<master::MasterOptions> ToMasterOptions(
     ASSIGN_OR_RETURN(options.zk, election::ParseZooKeeperUrl(*values.zk));
   }
   options.zk_session_timeout = values.zk_session_timeout;
+  options.zk_fast_failover = values.zk_fast_failover;
   options.proxy_to_leader = values.proxy_to_leader;
   options.relay_without_logins = values.relay_without_logins;
   options.network = values.network;

@@ -22,6 +22,7 @@ struct MasterFlags {
   std::optional<std::string> masters;
   std::optional<std::string> zk;
   flags::Duration zk_session_timeout = std::chrono::seconds(10);
+  bool zk_fast_failover = true;
   std::optional<int32_t> quorum;
   std::string on_lost_leadership = "exit";
   std::optional<std::string> work_dir;
