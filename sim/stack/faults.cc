@@ -192,11 +192,18 @@ void Faults::PowerOff(const Host& node, io::Duration time) {
   });
 }
 
+std::vector<Host*> Faults::Machines() const {
+  std::vector<Host*> machines = product_.cluster.zookeepers();
+  for (Node* node : product_.nodes) {
+    if (node == product_.hosts.Beside(*node)[0]) machines.push_back(node);
+  }
+  return machines;
+}
+
 void Faults::Isolate(Host& node, io::Duration time) {
   Network& network = product_.cluster.network();
-  for (Node* other : product_.nodes) {
-    if (other->ip() == node.ip() || other != product_.hosts.Beside(*other)[0])
-      continue;
+  for (Host* other : Machines()) {
+    if (other->ip() == node.ip()) continue;
     for (const auto& [from, to] : {std::pair(node.ip(), other->ip()),
                                    std::pair(other->ip(), node.ip())}) {
       network.Cut(from, to);
@@ -238,6 +245,12 @@ void Faults::SilenceRegistry(io::Duration time) {
   transcript_.Add("fault: the registry is silent for ", time / 1ms, " ms");
 
   NoteSilence(time);
+}
+
+void Faults::NoteZooKeeperOutage(io::Duration time) {
+  NoteSilence(time);
+  outages_.AddGeneral("ZooKeeper has a fault", time);
+  on_fault(nullptr, Outages::Effect::kCut);
 }
 
 void Faults::Slow(Node& node, io::Duration late, io::Duration time) {
@@ -314,16 +327,17 @@ void Faults::Enforce(bool lasts) {
     lasts ? node->Pause() : node->Resume();
   if (way == Lasting::kSlow) node->SetSlowLoop(lasts ? 5ms : 0ms);
   Network& network = product_.cluster.network();
-  for (Node* other : product_.nodes) {
-    const bool is_cut = way == Lasting::kCutOff ||
-                        (way == Lasting::kCutFromMasters &&
-                         dynamic_cast<MasterNode*>(other) != nullptr);
-    if (!is_cut || other->ip() == node->ip()) continue;
-    for (const auto& [from, to] :
-         {std::pair(node, other), std::pair(other, node)}) {
-      if (network.Reaches(from->ip(), to->ip()) != lasts) continue;
-      lasts ? network.Cut(from->ip(), to->ip())
-            : network.ClearFaults(from->ip(), to->ip());
+  const std::vector<MasterNode*>& masters = product_.cluster.masters();
+  std::vector<Host*> others;
+  if (way == Lasting::kCutOff) others = Machines();
+  if (way == Lasting::kCutFromMasters)
+    others.assign(masters.begin(), masters.end());
+  for (const Host* other : others) {
+    if (other->ip() == node->ip()) continue;
+    for (const auto& [from, to] : {std::pair(node->ip(), other->ip()),
+                                   std::pair(other->ip(), node->ip())}) {
+      if (network.Reaches(from, to) != lasts) continue;
+      lasts ? network.Cut(from, to) : network.ClearFaults(from, to);
     }
   }
 }

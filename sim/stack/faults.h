@@ -68,6 +68,9 @@ class Faults {
   // Requests for the images that exist now get no answer before `time` is over.
   void SilenceRegistry(io::Duration time);
 
+  // ZooKeeper has a fault that may stop every leader for `time`.
+  void NoteZooKeeperOutage(io::Duration time);
+
   // Its callbacks run up to `late` too late.
   void Slow(Node& node, io::Duration late, io::Duration time);
   void CutRoles(const std::vector<const Node*>& side,
@@ -103,6 +106,8 @@ class Faults {
   // Another fault's end may have undone a part of the lasting one.
   void Enforce(bool lasts);
   void NoteSilence(io::Duration time);
+  // The first node of each machine, and ZooKeeper's servers.
+  std::vector<Host*> Machines() const;
 
   World& world_;
   const Plan& plan_;

@@ -9,6 +9,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/auth/cluster_acls.h"
 #include "core/auth/config.h"
@@ -184,13 +186,17 @@ int ServersOf(const Plan& plan) {
   return MasterHosts(plan) == 0 ? 3 : MasterHosts(plan);
 }
 
+StoreKind StoreOf(const Plan& plan) {
+  return HasZooKeeper(plan) ? StoreKind::kZooKeeper : StoreKind::kLog;
+}
+
 ClusterOptions ClusterOptionsOf(const Plan& plan) {
   return {.masters = ServersOf(plan),
           .quorum = ServersOf(plan) / 2 + 1,
           .agents =
               std::max(static_cast<int>(plan.at("agents")), MasterHosts(plan)),
-          .zookeepers = 0,
-          .builtin_election = true,
+          .zookeepers = HasZooKeeper(plan) ? 3 : 0,
+          .builtin_election = !HasZooKeeper(plan),
           .frameworks = 0,
           .shared_addresses = MasterHosts(plan) != 0,
           .starts_programs = false};
@@ -258,6 +264,13 @@ void LoseFirstSubscriptions(World& world, Product& product) {
 
 }  // namespace
 
+bool HasZooKeeper(const Plan& plan) {
+  return std::ranges::any_of(plan.knobs(), [&](const Plan::Knob& knob) {
+    return knob.name == absl::string_view("zookeeper") && knob.value != 0 &&
+           MasterHosts(plan) == 0;
+  });
+}
+
 std::vector<io::Endpoint> AddressesOf(const FrameworkHostGroup& group) {
   std::vector<io::Endpoint> addresses;
   for (const FrameworkHostNode* node : group.instances()) {
@@ -278,11 +291,13 @@ Product::Product(World& world, const Plan& plan)
       marathon_factory(marathon::NewFactory(MarathonOptionsOf(plan, acme))),
       marathon(world, cluster,
                {.name = "Marathon",
+                .store = StoreOf(plan),
                 .instances = ServersOf(plan),
                 .configure = ConfigureFramework},
                marathon_factory),
       chronos(world, cluster,
               {.name = "Chronos",
+               .store = StoreOf(plan),
                .instances = ServersOf(plan),
                .port = 4400,
                .configure = ConfigureFramework},
@@ -332,7 +347,11 @@ Product::Product(World& world, const Plan& plan)
 }
 
 cli::commands::Servers Product::Profile() {
-  return {.master = hosts::EndpointsText(cluster.master_endpoints()),
+  const election::ZooKeeperUrl url = cluster.zookeeper_url();
+  return {.master = has_zookeeper()
+                        ? absl::StrCat("zk://", absl::StrJoin(url.servers, ","),
+                                       url.path)
+                        : hosts::EndpointsText(cluster.master_endpoints()),
           .marathon = hosts::EndpointsText(AddressesOf(marathon)),
           .chronos = hosts::EndpointsText(AddressesOf(chronos)),
           .chosen = true};

@@ -2,7 +2,9 @@
 // up. Each of the plan's master hosts has a master, a Marathon, a Chronos, an
 // agent, a load balancer and a name server, and any further host an agent.
 // Without master hosts, it is a cluster that was set up by hand: three of each
-// server, one load balancer and one name server have a host each.
+// server, one load balancer and one name server have a host each. With the knob
+// `zookeeper`, three more hosts then elect all leaders, and hold the state of
+// Marathon and Chronos.
 //
 // The daemons have the flags of core/hosts/settings.h and the ACLs of
 // core/auth/cluster_acls.h, and otherwise their defaults. Only the sizes of the
@@ -38,6 +40,9 @@ inline constexpr size_t kSmallFileBytes = 200 << 10;
 // as long.
 inline constexpr io::Duration kShortRetention = std::chrono::seconds(90);
 
+// Not every plan has the knob.
+bool HasZooKeeper(const Plan& plan);
+
 std::vector<io::Endpoint> AddressesOf(const FrameworkHostGroup& group);
 
 // Without this directory, an agent gives no image a stored secret. The agents
@@ -49,6 +54,7 @@ struct Product {
   Product(World& world, const Plan& plan);
 
   cli::commands::Servers Profile();
+  bool has_zookeeper() const { return !cluster.zookeepers().empty(); }
 
   Remote remote;
   AcmeServer acme;

@@ -19,11 +19,12 @@ Stack::Stack(World& world, const Plan& plan)
       outages(world, plan, product, instances),
       faults(world, plan, product, outages, transcript),
       shop(plan),
-      mesos(world, product.cluster.network(),
-            {.servers = product.Profile(),
-             .last_progress = [this] { return instances.last_change(); },
-             .record =
-                 [this](const std::string& line) { transcript.Add(line); }}) {
+      mesos(
+          world, product.cluster.network(),
+          {.servers = product.Profile(),
+           .last_progress = [this] { return instances.last_change(); },
+           .record = [this](const std::string& line) { transcript.Add(line); },
+           .ensemble = &product.cluster.zookeeper()}) {
   for (AgentNode* agent : product.cluster.agents()) instances.Watch(*agent);
 }
 

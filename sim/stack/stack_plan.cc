@@ -198,6 +198,12 @@ Plan DrawStackPlan(uint64_t seed) {
             has_steps ? std::max<uint64_t>(master_hosts, 3) + further / 3
                       : (master_hosts == 0 ? 3 : master_hosts) + further % 3,
             1, 100});
+  // `mesos init` sets no ZooKeeper up, and the scripts' time limits assume
+  // none.
+  plan.Add({"zookeeper", Kind::kOption,
+            has_steps && master_hosts == 0 &&
+                random->Split("zookeeper")->Below(4) != 0,
+            0, 1});
   // A cut by role has its effect only when a leader has had to hand over.
   const uint64_t shortest_ms = master_hosts == 0 ? 180000 : 80000;
   plan.Add({"fault-phase-ms", Kind::kTime,

@@ -21,23 +21,8 @@ namespace {
 // Two histories dial each other and decide within this time.
 constexpr io::Duration kTimeToMeet = 12s;
 
-// The operator works on hosts that are up. Deployments, transfers and drains go
-// on, and so do the random faults afterwards.
-class OnWorkingHosts {
- public:
-  explicit OnWorkingHosts(Model& m)
-      : m_(m), had_faults_(m.stack.faults.active()) {
-    ReleaseLastingFault(m);
-    Recover(m);
-  }
-  ~OnWorkingHosts() {
-    if (had_faults_) m_.stack.faults.Begin();
-  }
-
- private:
-  Model& m_;
-  const bool had_faults_;
-};
+// These steps work on the logs of Marathon and Chronos too.
+bool HasLogs(const Model& m) { return !m.stack.product.has_zookeeper(); }
 
 void RequireTool(Model& m, const absl::Status& status) {
   m.checks.Always("a tool for the masters' hosts succeeds", status.ok(),
@@ -89,7 +74,7 @@ void StartRestored(Model& m, bool with_masters) {
 // The frameworks, and perhaps the masters, lose all their disks. They return to
 // a backup, which may name the former copy of a volume.
 bool RestoreCluster(Model& m) {
-  if (!m.is_authorized() || m.has_former_server) return false;
+  if (!HasLogs(m) || !m.is_authorized() || m.has_former_server) return false;
   // A persistent volume that is newer than the backup needs `mesos migrate`,
   // which the terminal lacks.
   if (m.projects.back().is_group &&
@@ -323,7 +308,7 @@ void CheckPaused(Model& m, const SpareHost& trial) {
 
 // The trial is on the cluster's own network, and is no fault of the cluster.
 bool TryBackup(Model& m) {
-  if (!m.is_authorized()) return false;
+  if (!HasLogs(m) || !m.is_authorized()) return false;
   const auto parts = ReadBackup(m, cli::RestoreKind::kTrial);
   m.checks.WhenCalm("a backup of the cluster can be tried", m.step_began(),
                     parts.ok() || m.stack.faults.lasting(),
@@ -359,7 +344,8 @@ bool TryBackup(Model& m) {
 // does.
 bool ReplaceMaster(Model& m) {
   Cluster& cluster = m.stack.product.cluster;
-  if (cluster.masters().size() < 3 || !m.is_authorized()) return false;
+  if (!HasLogs(m) || cluster.masters().size() < 3 || !m.is_authorized())
+    return false;
   const OnWorkingHosts working(m);
   const int index = m.Draw(0, 2);
   const MasterHost host = MasterHostOf(m.stack.product, index);

@@ -28,6 +28,24 @@ void Checkpoint(Model& m);
 // The last audit also waits for the clean-up timers and the schedules.
 void Audit(Model& m, bool is_last);
 
+// The operator works on hosts that are up. Deployments, transfers and drains go
+// on, and so do the random faults afterwards.
+class OnWorkingHosts {
+ public:
+  explicit OnWorkingHosts(Model& m)
+      : m_(m), had_faults_(m.stack.faults.active()) {
+    ReleaseLastingFault(m);
+    Recover(m);
+  }
+  ~OnWorkingHosts() {
+    if (had_faults_) m_.stack.faults.Begin();
+  }
+
+ private:
+  Model& m_;
+  const bool had_faults_;
+};
+
 }  // namespace quorate::sim::stack::model
 
 #endif  // QUORATE_SIM_STACK_MODEL_PHASES_H_

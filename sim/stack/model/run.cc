@@ -37,7 +37,8 @@ constexpr Subject kSubjects[] = {{"projects", 90, ProjectSteps},
                                  {"administration", 40, AdminSteps},
                                  {"mistakes", 80, MistakeSteps},
                                  {"cluster backups", 25, ClusterBackupSteps},
-                                 {"commits", 30, CommitSteps}};
+                                 {"commits", 30, CommitSteps},
+                                 {"zookeeper", 100, ZooKeeperSteps}};
 
 // How often each kind of step has met each state of the projects.
 using Pairs = std::map<std::pair<std::string, Facts>, uint64_t>;
@@ -155,7 +156,9 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
   add({"steps-attributes", Kind::kOption, 1, 0, 1});
   add({"steps-reuse", Kind::kOption, 1, 0, 1});
   for (const Subject& subject : kSubjects) {
-    const bool is_on = random.Split(subject.name)->Below(100) < subject.percent;
+    const bool is_on =
+        random.Split(subject.name)->Below(100) < subject.percent &&
+        (subject.steps != ZooKeeperSteps || HasZooKeeper(plan));
     for (const Step& step : subject.steps()) {
       const bool has_step = is_on && random.Split(step.knob)->Below(100) < 60;
       add({step.knob, Kind::kWork,

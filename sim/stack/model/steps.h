@@ -40,6 +40,7 @@ std::vector<Step> MasterHostSteps();
 std::vector<Step> UserSteps();
 std::vector<Step> AdminSteps();
 std::vector<Step> MistakeSteps();
+std::vector<Step> ZooKeeperSteps();
 
 // Lets steps-skip-days pass after the last audit.
 void SkipDays(Model& m);

@@ -37,6 +37,7 @@
 #include "core/cli/compose/builders.h"
 #include "core/cli/compose/translate.h"
 #include "core/crypto/secret.h"
+#include "core/election/master_url.h"
 #include "core/hosts/endpoints.h"
 #include "io/status_macros.h"
 #include "sim/stack/shell/fiber.h"
@@ -73,6 +74,7 @@ void Dispatch(Terminal* terminal, const std::string& name, Session& session) {
       {"maintain", commands::Maintain},
       {"operations", commands::ManageOperations},
       {"promote", commands::Promote},
+      {"quorum", commands::ShowQuorum},
       {"replace", commands::ReplaceReplica},
       {"replicas", commands::ShowReplicas},
       {"rebalance", commands::Rebalance},
@@ -274,6 +276,8 @@ class Terminal::Invocation : public commands::Shell {
   }
   absl::StatusOr<election::MasterLocation> ResolveMasters(
       const std::string& masters, io::Duration) override {
+    if (const auto url = election::ParseZooKeeperUrl(masters); url.ok())
+      return election::MasterLocation{.zookeeper = *url};
     const auto endpoints = hosts::ParseEndpoints(masters);
     RETURN_IF_ERROR(endpoints.status());
     return election::MasterLocation{.masters = *endpoints};
@@ -375,7 +379,9 @@ bool Exit::held() const { return absl::StrContains(message, " is held"); }
 Terminal::Terminal(World& world, Network& network, Options options)
     : world_(world),
       options_(std::move(options)),
-      host_(world, network, options_.client_number) {}
+      host_(world, network, options_.client_number) {
+  host_.process().host().ensemble = options_.ensemble;
+}
 
 Exit Terminal::Run(const std::string& line, const RunOptions& options) {
   const std::vector<std::string> words =

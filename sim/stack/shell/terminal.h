@@ -75,6 +75,7 @@ class Terminal {
     std::function<io::Instant()> last_progress;
     std::function<void(const std::string&)> record;  // Gets commands and exits.
     int client_number = 0;                           // See ApiClient.
+    Ensemble* ensemble = nullptr;  // For a zk:// URL in `servers`.
   };
 
   // `world` and `network` outlive this object.
