@@ -65,6 +65,8 @@ class ZooKeeper(Peer):
     _CONFIG = (
         "tickTime=2000\ninitLimit=%d\nsyncLimit=5\ndataDir=%s\n"
         "clientPort=%d\nclientPortAddress=127.0.0.1\n"
+        # Scripted agents have a session each, and all have one address.
+        "maxClientCnxns=0\n"
         "admin.enableServer=false\n4lw.commands.whitelist=srvr\n")
 
     def load(self):
