@@ -221,8 +221,7 @@ void MasterFlags::AddTo(flags::FlagSet* flags) {
       ->Add(&quorum, "quorum",
             "Majority of the masters: 1 of 1, 2 of 3, 3 of 5. Required with "
             "--zk. The default is the majority of --masters. A new log is "
-            "formed by "
-            "exactly 2*quorum-1 masters.")
+            "formed by exactly 2*quorum-1 masters.")
       .Check(CheckQuorum);
   flags->Add(&proxy_to_leader, "proxy_to_leader",
              "Whether a master that does not lead forwards requests to the "

@@ -58,7 +58,7 @@ void SilenceServer(Model& m) {
   const Host& server = *EnsembleOf(m).AnyFollower(m.random());
   m.Note(server.name() + " answers nothing");
   EnsembleOf(m).Pause(server);
-  m.stack.world.RunFor(m.Draw(0, 2) * m.Draw(0, 5000) * 1ms);
+  if (m.Chance(60)) m.stack.world.RunFor(m.Draw(0, 10000) * 1ms);
   for (int i = 0; i < 3; ++i) {
     const Exit exit = RunAsAdmin(m, "quorum");
     m.checks.Always("a silent ZooKeeper server delays no command",
