@@ -330,7 +330,7 @@ class ClangTidyTest(unittest.TestCase):
         (self.folder / "a.h").write_text("one")
 
     def is_checked(self, version="1", said="", meanwhile=lambda: None):
-        def check(name, _):
+        def check(name, *_):
             meanwhile()
             return name, said, 0
 
