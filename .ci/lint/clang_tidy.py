@@ -2,12 +2,13 @@
 """Runs clang-tidy over all C++ of the repository, on all processors.
 
 usage: clang_tidy.py [FILE...]
-       clang_tidy.py --save-plan=PLAN
+       clang_tidy.py --save-plan=PLAN [--unreleased]
 
 The files of a unit are checked together, as they are compiled. A unit that
 was clean is skipped until one of its files, a header of ours that they include,
 the configuration, a library or the tool changes. Run from the repository's
-root. With CLANG_TIDY_PLAN=PLAN in the environment, Bazel is not needed.
+root. With CLANG_TIDY_PLAN=PLAN in the environment, Bazel is not needed. A plan
+with --unreleased covers only the files that differ from the last release.
 """
 
 import collections
@@ -32,6 +33,7 @@ CLEAN = pathlib.Path.home() / ".cache/quorate/clang-tidy"
 # the common libraries. Those of other libraries are in their users' flags.
 PACKAGES = pathlib.Path(".bazelrc.local")
 CONFIG = pathlib.Path(".clang-tidy")
+RELEASES = pathlib.Path("docs/reference/releases.md")
 
 _INCLUDE = re.compile(rb'^\s*#\s*include\s*["<]([^">]+)', re.MULTILINE)
 # These only concern the output or the build's precompiled headers, which belong
@@ -154,7 +156,9 @@ class Sources:
 def precompile(headers, flags, path):
     """Returns the flags with which a file begins with these headers.
 
-    Their functions get no bodies, which halves the time of a check.
+    Their functions get no bodies, which halves the time of a check. A function
+    that only their templates call then seems unused, so the build alone reports
+    unused functions.
     """
     path.write_text(
         "".join('#include "%s"\n' % name for name in _COMMON + headers),
@@ -163,7 +167,7 @@ def precompile(headers, flags, path):
     output_of(COMPILER, "-x", "c++-header", "-fpch-instantiate-templates",
               "-Xclang", "-skip-function-bodies", *flags, str(path), "-o",
               compiled)
-    return flags + ("-include-pch", compiled)
+    return flags + ("-include-pch", compiled, "-Wno-unused-function")
 
 
 def with_precompiled_headers(flags, sources, folder, pool):
@@ -172,7 +176,10 @@ def with_precompiled_headers(flags, sources, folder, pool):
     for name in flags:
         closure = sources.closure(name)
         headers = tuple(header for header in _HEAVY if header in closure)
-        groups[headers, flags[name]].append(name)
+        # No code reads the macros with the versions of the libraries.
+        common = tuple(flag for flag in flags[name]
+                       if not flag.startswith("-DQUORATE_") or "_DEV=" not in flag)
+        groups[headers, common].append(name)
     shared = {}
     for number, (key, names) in enumerate(groups.items()):
         # For fewer files it costs more than it saves.
@@ -203,8 +210,8 @@ def with_source_lines(report: str, unit: str) -> str:
 def check(name, *attempts):
     """(name, what clang-tidy says or "", seconds).
 
-    Each attempt is a list of flags. Without the libraries' bodies, a function
-    that only a template calls seems unused, so the last attempt decides.
+    Each attempt is a list of flags. Without the libraries' bodies, a finding
+    can be false, so the last attempt decides.
     """
     start = time.monotonic()
     for flags in dict.fromkeys(attempts):
@@ -257,6 +264,32 @@ def run(flags, read_sources):
     return bad
 
 
+def changed_since_release() -> set[str] | None:
+    """None if the checkout lacks the commit of the last release."""
+    commit = re.findall(r"^\| \[[\d.]+\]\S* \| (\w+) \|",
+                        RELEASES.read_text(encoding="utf-8"), re.MULTILINE)[0]
+    try:
+        return set((output_of("git", "diff", "--name-only", commit) +
+                    output_of("git", "ls-files", "--others",
+                              "--exclude-standard")).splitlines())
+    except subprocess.CalledProcessError:
+        return None
+
+
+def covering(units: list[str], changed: set[str] | None,
+             sources: Sources) -> list[str]:
+    """The units with a changed source, and one for each other changed header."""
+    if changed is None or str(CONFIG) in changed:
+        return units
+    chosen = [unit for unit in units if changed.intersection(files_of(unit))]
+    left = changed.difference(*map(sources.closure, chosen))
+    for unit in sorted(units, key=os.path.getsize):
+        if left & sources.closure(unit):
+            chosen.append(unit)
+            left -= sources.closure(unit)
+    return chosen
+
+
 def main(argv):
     if plan := os.environ.get("CLANG_TIDY_PLAN"):
         generated, flags = json.loads(pathlib.Path(plan).read_text())
@@ -265,6 +298,9 @@ def main(argv):
         generated = bazel("info", "bazel-genfiles").strip()
         flags = compiler_flags()
     if argv and argv[0].startswith("--save-plan="):
+        if "--unreleased" in argv:
+            flags = {unit: flags[unit] for unit in covering(
+                list(flags), changed_since_release(), Sources(generated, ""))}
         pathlib.Path(argv[0].partition("=")[2]).write_text(
             json.dumps([generated, flags]))
         return 0

@@ -353,6 +353,20 @@ class ClangTidyTest(unittest.TestCase):
         header.write_text("one")
         self.assertTrue(self.is_checked())
 
+    def test_each_changed_file_is_in_a_chosen_unit(self):
+        (self.folder / "large.cc").write_text('#include "a.h"\n// More text.')
+        (self.folder / "other.cc").write_text("")
+        units = ["large.cc", "a.cc", "other.cc"]
+        for changed, chosen in (({"README.md"}, []), ({"a.h"}, ["a.cc"]),
+                                ({"a.h", "large.cc"}, ["large.cc"]),
+                                ({"a.h", "other.cc"}, ["other.cc", "a.cc"]),
+                                ({".clang-tidy"}, units), (None, units)):
+            with self.subTest(changed):
+                self.assertEqual(
+                    clang_tidy.covering(units, changed,
+                                        clang_tidy.Sources("generated", "")),
+                    chosen)
+
 
 class MutationsTest(unittest.TestCase):
     def refused(self, text, path="core/log/replica.cc"):
