@@ -274,11 +274,13 @@ class Reporter {
   // about to, and impossible without a majority.
   void OverrideRemedy(Problem* problem) const {
     const std::string& state = problem->kind;
-    if (state == "missing" && !report_.complete && !HasLeader() &&
+    if ((state == "missing" || problem->need == Need::kMajority) &&
+        !report_.complete && !HasLeader() &&
         !leadership_state_.election_problem.empty()) {
-      problem->remedy =
-          "it may well run, because masters find each other through ZooKeeper; "
-          "solve that problem first";
+      problem->remedy = absl::StrCat(
+          state == "missing" ? "it" : "they",
+          " may well run, because masters find each other through ZooKeeper; "
+          "solve that problem first");
     } else if (state == "missing" && !HasLeader() && !MajorityIsHere()) {
       problem->remedy = "start it, or check its network connection";
     } else if (state == "missing" && IsChanging()) {

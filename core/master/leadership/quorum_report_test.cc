@@ -453,6 +453,22 @@ TEST(QuorumReport, WithoutZooKeeper) {
   EXPECT_FALSE(seen.Report().members[1].leads);
 }
 
+// A restarted master waits for members that it can only find in ZooKeeper.
+TEST(QuorumReport, NoRecoveryIsAdvisedWhileZooKeeperIsTheCause) {
+  Seen seen = Seen::ByAFollower();
+  seen.leadership_state.leader.reset();
+  seen.leadership_state.election_problem = "ZooKeeper refused an operation";
+  seen.log.voting = false;
+  seen.log.explanation = "does not vote yet";
+  seen.log.remedy = "run 'mesos-log force'";
+  seen.log.need = LogStatus::Need::kMajority;
+  QuorumReport report = seen.Report();
+  AdviseJoinedHosts(report);
+  ASSERT_EQ(report.problems.size(), 2u);
+  EXPECT_TRUE(report.problems[1].remedy.ends_with("solve that problem first"))
+      << report.problems[1].remedy;
+}
+
 // The log's leader is reported as leading only if it is the elected master.
 TEST(QuorumReport, OnlyTheElectedOneLeads) {
   Seen seen = Seen::ByAFollower();
