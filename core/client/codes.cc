@@ -5,6 +5,7 @@
 #include "absl/strings/cord.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/client/causes.h"
 
 namespace quorate::client {
 namespace {
@@ -43,6 +44,23 @@ void SendCodes(const absl::Status& error, http::Response& response) {
   const auto codes = error.GetPayload(kCodesName);
   response.headers.Set(kCodesName,
                        codes ? std::string(*codes) : GeneralCodeOf(error));
+}
+
+absl::Status Because(const Causes& causes, absl::Status error) {
+  std::set<std::string> codes(causes.begin(), causes.end());
+  if (CodesOf(error).empty()) codes.insert(GeneralCodeOf(error));
+  return WithCodes(std::move(error), std::move(codes));
+}
+
+absl::Status Because(const char* code, absl::Status error) {
+  return Because(Causes{code}, std::move(error));
+}
+
+Causes CausesOf(const absl::Status& error) {
+  if (error.ok()) return {};
+  const std::set<std::string> codes = CodesOf(error);
+  if (!codes.empty()) return {codes.begin(), codes.end()};
+  return {absl::IsCancelled(error) ? kCancelledCode : GeneralCodeOf(error)};
 }
 
 }  // namespace quorate::client

@@ -126,6 +126,7 @@ void DeploymentProgress::Read(const Field& in) {
   in.Optional("rollbackId", rollback_id);
   in.Optional("taskId", task_id);
   in.Optional("agentId", agent_id);
+  in.Optional("codes", codes);
   in.Optional("rollbackOf", rollback_of);
 }
 

@@ -210,7 +210,8 @@ struct DeploymentProgress {
   // The task whose output may explain a failure, or empty.
   std::string task_id;
   std::string agent_id;
-  std::string rollback_of;  // The deployment that this one undoes.
+  std::string rollback_of;              // The deployment that this one undoes.
+  std::vector<std::string> codes = {};  // The causes of a failure.
 
   bool is_running() const;
   void Read(const Field& in);

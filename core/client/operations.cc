@@ -16,6 +16,7 @@ void Operation::Read(const Field& in) {
   in.Required("error", error);
   in.Required("started", started);
   in.Required("cancellable", cancellable);
+  in.Optional("codes", codes);
   in.Optional("left_down", left_down);
   if (!left_down.empty()) return;
   // Masters up to 3.3 lack that key.
@@ -32,6 +33,7 @@ void Operation::Write(json::JsonWriter& writer) const {
   json::WriteStrings(notes, writer.Key("notes"));
   if (!left_down.empty())
     json::WriteStrings(left_down, writer.Key("left_down"));
+  if (!codes.empty()) json::WriteStrings(codes, writer.Key("codes"));
   writer.Key("error").String(error).Key("started").String(started);
   writer.Key("cancellable").Bool(cancellable).EndObject();
 }

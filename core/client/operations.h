@@ -31,6 +31,7 @@ struct Operation {
   bool cancellable = false;
   // The notes of a drain about services that have found no room at all.
   std::vector<std::string> left_down = {};
+  std::vector<std::string> codes = {};  // The causes of `error`.
 
   bool ended() const { return state != "running" && state != "cancelling"; }
   void Read(const Field& in);

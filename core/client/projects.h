@@ -112,10 +112,12 @@ struct RollbackChoice {
   std::string deployment;
   std::string version;
   std::string obstacle;
+  std::vector<std::string> codes = {};  // The causes of `obstacle`.
 
   void Read(const Field& in) {
     in.Optional("deployment", deployment);
     in.Optional("obstacle", obstacle);
+    in.Optional("codes", codes);
     in.RequiredIf(deployment.empty() && obstacle.empty(), "version", version);
   }
 };

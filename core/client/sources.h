@@ -4,6 +4,7 @@
 #define QUORATE_CORE_CLIENT_SOURCES_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -45,10 +46,15 @@ struct Source : SourceSettings {
   int64_t request = 0;
   std::string commit;
   std::string running_commit;
+  std::string waiting_commit;  // A newer one that has not begun.
   std::string operation;
   bool is_submitted = false;
   bool is_busy = false;  // A newer commit waits for the running deployment.
   bool retries = false;
+  // Whether commits wait for `mesos start`. No value before release 3.5, which
+  // also takes no report of the branch's head.
+  std::optional<bool> is_paused;
+  bool is_overruling = false;  // A rollback waits for that report.
   std::string error;
   std::string log;
   int64_t skipped_lines = 0;  // They preceded `log`.
@@ -84,6 +90,9 @@ struct Source : SourceSettings {
     is_submitted = in.Has("deploymentId");
     in.Optional("busy", is_busy);
     in.Optional("retries", retries);
+    in.Optional("paused", is_paused);
+    in.Optional("overruling", is_overruling);
+    in.Optional("waitingCommit", waiting_commit);
     in.Optional("error", error);
     in.Optional("log", log);
     in.Optional("skippedLines", skipped_lines);

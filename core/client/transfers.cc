@@ -17,6 +17,7 @@ void Transfer::Read(const Field& in) {
   in.Required("switched", switched);
   in.Optional("backup", backup);
   in.Required("error", error);
+  in.Optional("codes", codes);
   in.Optional("warnings", warnings);
   in.Optional("newVolumes", new_volumes);
   in.Optional("undoneBy", undone_by);

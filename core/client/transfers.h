@@ -31,8 +31,9 @@ struct Transfer {
   std::string undone_by;  // The transfer that returns its users to the source.
   double paused_seconds = 0;
   std::string service;  // Set if the volume stands for all of its replicas.
-  bool kept_for_good = false;  // The source never expires.
-  std::string source_agent;    // Set once it has switched.
+  bool kept_for_good = false;           // The source never expires.
+  std::string source_agent;             // Set once it has switched.
+  std::vector<std::string> codes = {};  // The causes of `error`.
 
   bool ended() const { return state == "succeeded" || state == "failed"; }
   void Read(const Field& in);

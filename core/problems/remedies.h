@@ -80,6 +80,7 @@ enum class Remedy {
   kRemoveDeadHost,
   kGiveUpVolume,
   kListTransfers,
+  kPauseCommits,
   kCount,
 };
 
@@ -130,6 +131,7 @@ inline constexpr RemedyCommand kSimulatedRemedies[] = {
     {Remedy::kFollowOperation, "operations follow $0"},
     {Remedy::kCancelOperation, "operations cancel $0"},
     {Remedy::kShowBuildLog, "follow $0"},
+    {Remedy::kPauseCommits, "follow $0 --pause"},
     {Remedy::kSetMember, "user set USER --team=$0:$1"},
     {Remedy::kGrantToTeam, "team set $0 KEY+=ENTRY"},
     {Remedy::kGiveUpVolume, "volume delete $0 --force"},

@@ -226,6 +226,13 @@ size_t StatusUpdates::longest() const {
   return longest;
 }
 
+bool StatusUpdates::has_overdue() const {
+  return std::ranges::any_of(streams_, [](const auto& each) {
+    const State& state = each.second;
+    return state.due && *state.due - state.forwarded > kMinRetry;
+  });
+}
+
 void StatusUpdates::CheckInvariants() const {
   size_t due = 0;
   for (const auto& [stream, state] : streams_) {

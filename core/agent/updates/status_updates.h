@@ -136,6 +136,8 @@ class StatusUpdates {
   size_t streams() const { return streams_.size(); }
   // Returns the largest number of pending updates in any stream.
   size_t longest() const;
+  // True if a framework has left some update unacknowledged for kMinRetry.
+  bool has_overdue() const;
 
   // Aborts the process if the state is inconsistent.
   void CheckInvariants() const;

@@ -214,7 +214,7 @@ std::vector<QueueSize> Updates::queues() const {
   return {
       // The terminal one is taken in any case.
       {"updates of a task", machine_.longest(), StatusUpdates::kMaxPending + 1,
-       /*fills=*/machine_.paused()},
+       /*fills=*/machine_.paused() || machine_.has_overdue()},
       // A finished stream keeps its run until its end is durable.
       {"checkpointed streams", runs_.size(),
        machine_.streams() + waiting_.size()},

@@ -14,6 +14,7 @@
 #include "core/backup/schedule.h"
 #include "core/backup/trial.h"
 #include "core/cli/commands/transfer_commands.h"
+#include "core/client/causes.h"
 #include "core/client/decode.h"
 #include "core/client/refusal.h"
 #include "core/json/writer.h"
@@ -69,10 +70,11 @@ std::string FetchFrameworkBackup(Session& session, Session::Client* client,
           : session.Send(*client, {.target = backup::kBackupRoute,
                                    .headers = {{"Accept", "text/plain"}}});
   if (answer.ok()) return std::string(answer->AsString());
-  session.Fail(
-      absl::StrCat("cannot back up ", name, ": ", answer.status().message(),
-                   "\nNothing was written. If the cluster has no ", name,
-                   ", add --no-with_", absl::AsciiStrToLower(name), "."));
+  session.Because({client::kUnavailableCode})
+      .Fail(absl::StrCat("cannot back up ", name, ": ",
+                         answer.status().message(),
+                         "\nNothing was written. If the cluster has no ", name,
+                         ", add --no-with_", absl::AsciiStrToLower(name), "."));
 }
 
 struct RepositorySchedule : RepositoryAccess {
@@ -201,7 +203,7 @@ backup::ClusterRepository RepositoryWithNotes(Session& session,
 }
 
 void RequireForBackup(Session& session, const absl::Status& status) {
-  if (!status.ok()) session.Fail(status.message());
+  if (!status.ok()) session.FailWith(status);
 }
 
 backup::Restic& OpenForBackup(Session& session, BackupHost& host,
@@ -230,15 +232,17 @@ void AddClusterBackup(Session& session, BackupHost& host,
   if (const absl::Status removed = repository.RemoveDisplaced(retention);
       !removed.ok())
     session.Note(removed.message());
-  session.Fail(absl::StrCat("the backup was written, but ", flaw.message()));
+  session.Because({client::kCopyFailedCode})
+      .Fail(absl::StrCat("the backup was written, but ", flaw.message()));
 }
 
 void RequireRemoval(Session& session, const absl::Status& removed) {
   if (removed.ok()) return;
-  session.Fail(
-      absl::StrCat("the backup was written and counts, but older ones could "
-                   "not be removed: ",
-                   removed.message()));
+  session.Because({client::kCopyFailedCode})
+      .Fail(absl::StrCat(
+          "the backup was written and counts, but older ones could "
+          "not be removed: ",
+          removed.message()));
 }
 
 // The masters list a failure as a problem, and the timer repeats the removal.

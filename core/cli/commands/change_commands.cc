@@ -8,6 +8,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/cli/commands/compose_lookups.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/follow_command.h"
@@ -21,6 +22,7 @@
 #include "core/cli/table.h"
 #include "core/cli/workloads/history.h"
 #include "core/client/apps.h"
+#include "core/client/causes.h"
 #include "core/client/deployments.h"
 #include "core/client/jobs.h"
 #include "core/json/copy.h"
@@ -83,13 +85,13 @@ constexpr char kRollbackUsage[] =
     R"(usage: mesos rollback [flags] [NAME [VERSION]]
 example: mesos rollback shop
 
-Undoes the running deployment of a service or a Compose project. If there is
-none, deploys the previous version, or the VERSION that 'mesos history' shows.
-The number of instances stays, unless a project's file has changed it. The
-rollback goes on without this command; see 'mesos operations'. If Marathon keeps
-no volumes of deleted services, undoing the creation of one that has some needs
---force. Without NAME, the command asks whether to take the project of this
-directory, so a script must give it.
+Deploys the previous version of a service or a Compose project, or the VERSION
+that 'mesos history' shows. While a deployment runs or a commit is under way, it
+only undoes or cancels that. The number of instances stays, unless a project's
+file has changed it. The rollback goes on without this command; see 'mesos
+operations'. If Marathon keeps no volumes of deleted services, undoing the
+creation of one that has some needs --force. Without NAME, the command asks
+whether to take the project of this directory, so a script must give it.
 
   --replace-volumes lets a service leave the volume that has its data, or start
                     on one that was deleted since
@@ -184,6 +186,19 @@ std::string LocalProjectToRollBack(Session& session,
   return id;
 }
 
+std::string DescribeRollback(const client::RollbackChoice& choice,
+                             const std::string& id) {
+  if (!choice.deployment.empty())
+    return "undo deployment " + choice.deployment +
+           ", with all that it changes";
+  absl::string_view version = choice.version;
+  const bool is_partial = absl::ConsumeSuffix(&version, "-partial");
+  return absl::StrCat(
+      "return to version ", version, " of ", id,
+      is_partial ? ", except for the services that were rolled back further"
+                 : "");
+}
+
 [[noreturn]] void DeleteAtChronos(Session& session, const std::string& target,
                                   const std::string& effect,
                                   const DeployOptions& options) {
@@ -213,10 +228,12 @@ RunRequest QueueRun(Session& session, const Workload& job,
   const io::Instant deadline = session.clock().Now() + Deployer::kMaxOutage;
   while (absl::IsUnavailable(queued.status())) {
     if (!may_repeat || session.clock().Now() >= deadline) {
-      session.Fail(absl::StrCat(
-          queued.status().message(), "; the run may be queued, so check with ",
-          problems::Advice(problems::Remedy::kExplainApp, job.FullName()),
-          " before you repeat it"));
+      session.Because({client::kUnavailableCode})
+          .Fail(absl::StrCat(
+              queued.status().message(),
+              "; the run may be queued, so check with ",
+              problems::Advice(problems::Remedy::kExplainApp, job.FullName()),
+              " before you repeat it"));
     }
     session.Sleep(std::chrono::seconds(1));
     const auto runs = FetchRuns(session, job);
@@ -394,9 +411,12 @@ void Stop(Session& session) {
                               RequiredNames(session), 1}));
   const absl::StatusOr<Workload> found = FindWorkload(session, name);
   if (!found.ok()) FailIfReplica(session, name);
-  if (!found.ok())
-    SwitchProject(session, FindProjectInstead(session, name, found.status()),
-                  "stop", flags.options());
+  if (!found.ok()) {
+    const client::Project project =
+        FindProjectInstead(session, name, found.status());
+    NoteThatCommitsStart(session, project.id);
+    SwitchProject(session, project, "stop", flags.options());
+  }
   const Workload& workload = *found;
   if (!workload.is_job()) SetInstances(session, workload, 0, flags.options());
   DeleteAtChronos(session,
@@ -466,25 +486,28 @@ void Rollback(Session& session) {
   if (absl::IsNotFound(answer.status()) && !is_project)
     RollBackAsClient(session, app, version, flags.options());
   auto choice = session.Check(answer);
+  const std::string project_id(is_project ? app.id
+                                          : marathon::ParentId(app.id));
   if (choice.source["operation"].is_string())
-    CancelCommitInBuild(session, target, flags.options().dry_run, choice);
-  if (!choice.obstacle.empty()) session.Fail(Printable(choice.obstacle));
+    CancelCommitInBuild(session, target, project_id, flags.options().dry_run,
+                        choice);
+  if (!choice.obstacle.empty())
+    session.Because(choice.codes).Fail(Printable(choice.obstacle));
   const bool undoes = !choice.deployment.empty();
-  session.Progress(Printable(undoes ? "undo deployment " + choice.deployment +
-                                          ", with all that it changes"
-                                    : "return to version " + choice.version +
-                                          " of " + app.id));
+  session.Progress(Printable(DescribeRollback(choice, app.id)));
   absl::StrAppend(
       &target, QueryOfVerifiedRoute(flags.options()),
       replace_volumes ? "replaceVolumes=true&" : "",
       undoes ? "deployment=" : "version=",
       http::PercentEncode(undoes ? choice.deployment : choice.version), "&");
-  ExitWith(session,
-           RunDeployment(
-               session,
-               {target, "",
-                is_project ? project->services : std::vector{app.id}, "POST"},
-               flags.options()));
+  const DeployResult result = RunDeployment(
+      session,
+      {target, "", is_project ? project->services : std::vector{app.id},
+       "POST"},
+      flags.options());
+  if (project_id != marathon::kRootId)
+    AwaitOverruledPushes(session, project_id);
+  ExitWith(session, result);
 }
 
 void RunJob(Session& session) {
@@ -515,7 +538,10 @@ void RunJob(Session& session) {
       "$ shows its output", problems::Remedy::kShowOutput, job.FullName());
   session.Note(advice.empty() ? "a host that does not answer has its output"
                               : advice);
-  session.Exit(Session::kFailed);
+  session
+      .Because({run.outcome == "missed" ? client::kInUseCode
+                                        : client::kInstanceFailedCode})
+      .Exit(Session::kFailed);
 }
 
 }  // namespace quorate::cli::commands

@@ -13,6 +13,7 @@
 #include "core/cli/drain/rebalance.h"
 #include "core/cli/drain/service_mover.h"
 #include "core/cli/table.h"
+#include "core/client/causes.h"
 #include "core/client/refusal.h"
 #include "io/status_macros.h"
 
@@ -20,7 +21,7 @@ namespace quorate::cli::commands {
 namespace {
 
 void FailUnlessOk(Session& session, const absl::Status& status) {
-  if (!status.ok()) session.Fail(session.WithMasterHint(status).message());
+  if (!status.ok()) session.FailWith(session.WithMasterHint(status));
 }
 
 ServiceMover::Outcome RunMover(Session& session, Session::Client* marathon,
@@ -98,9 +99,11 @@ DrainClient::Action PlanRetirement(Session& session, const std::string& name,
   if (!leave_volumes) RequireNoVolumes(session, agent.id);
   if (agent.connected) return DrainClient::Action::kDrain;
   if (!now && agent.state != "DRAINED" && agent.state != "GONE") {
-    session.Fail(
-        "the agent is not connected, and may still run tasks; start it, or add "
-        "--now to give them up");
+    session.Because({client::kSilentHostCode})
+        .Fail(
+            "the agent is not connected, and may still run tasks; start it, or "
+            "add "
+            "--now to give them up");
   }
   return DrainClient::Action::kMarkGone;
 }
@@ -201,12 +204,15 @@ void RequireNoVolumes(Session& session, const std::string& agent_id) {
     }
   }
   if (left.empty()) return;
-  session.Fail(Printable(absl::StrCat(
-      host, " still has the ", *left.begin(),
-      left.size() > 1 ? absl::StrCat(" and ", left.size() - 1, " more") : "",
-      ", so nothing was changed; see 'mesos volume list'. 'mesos drain "
-      "--move_volumes' moves them. --leave_volumes retires it anyway, and its "
-      "apps stay down")));
+  session.Because({client::kLosesDataCode})
+      .Fail(Printable(absl::StrCat(
+          host, " still has the ", *left.begin(),
+          left.size() > 1 ? absl::StrCat(" and ", left.size() - 1, " more")
+                          : "",
+          ", so nothing was changed; see 'mesos volume list'. 'mesos drain "
+          "--move_volumes' moves them. --leave_volumes retires it anyway, and "
+          "its "
+          "apps stay down")));
 }
 
 std::string DrainFromClient(Session& session, DrainFlags flags) {

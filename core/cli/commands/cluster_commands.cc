@@ -149,7 +149,7 @@ std::unique_ptr<auth::Security> ReplicaSecurity(
   auto security =
       std::make_unique<auth::Security>(session.environment(), config, "");
   const absl::Status started = security->Start();
-  if (!started.ok()) session.Fail(started.message());
+  if (!started.ok()) session.FailWith(started);
   return security;
 }
 
@@ -275,7 +275,7 @@ void ShowReplicatedLog(Session& session) {
                          security ? security->links() : nullptr);
       });
   if (!status.ok()) {
-    session.Fail(session.WithMasterHint(status.status()).message());
+    session.FailWith(session.WithMasterHint(status.status()));
   }
   std::string text;
   json::JsonWriter writer(&text);

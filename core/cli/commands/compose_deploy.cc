@@ -525,7 +525,8 @@ std::vector<std::string> ComposeDeploy::Prepare(const DefinitionFile& request,
                            !has_imports();
   if (only_renews && translation_.secrets.empty()) return {};
   const DeployResult trial = PreviewSilently(session_, request, options);
-  if (trial.kind == DeployResult::Kind::kError) session_.Fail(trial.message);
+  if (trial.kind == DeployResult::Kind::kError)
+    session_.Because(trial.codes).Fail(trial.message);
   if (only_renews && trial.dry_run["changes"].items().empty()) return {};
   has_consent_ = HasTwoWriters(trial.dry_run);
   if (has_consent_ && session_.shell().Confirm(

@@ -15,6 +15,7 @@
 #include "core/cli/table.h"
 #include "core/cli/workloads/history.h"
 #include "core/client/apps.h"
+#include "core/client/causes.h"
 #include "core/client/codes.h"
 #include "core/client/projects.h"
 #include "core/json/copy.h"
@@ -98,9 +99,11 @@ std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
     if (open.empty()) break;
     const std::string name = Printable(open.begin()->first);
     if (waited > kLookupLimit)
-      session.Fail(
-          "nothing was changed, because the agents take too long to look up " +
-          name);
+      session.Because({client::kNoImageCode})
+          .Fail(
+              "nothing was changed, because the agents take too long to look "
+              "up " +
+              name);
     if (waited > std::chrono::seconds(5) && !std::exchange(has_said, true))
       session.Progress("the agents are looking up " + name);
     // Marathon does not wait if it cannot ask an agent, or is 3.3 or older.
@@ -198,6 +201,7 @@ void LookUpImages(Session& session, const std::string& group,
                          (each.state == "unsupported" && !options.pull);
     if (!goes_on) {
       answer.error = each.message;
+      session.Because({client::kNoImageCode});
       if (dry_run && each.state == "refused")
         answer.error += "; --print checks the files without looking up images";
     } else if (!answer.image) {
@@ -262,8 +266,9 @@ void LookUpHostPaths(Session& session, const std::string& group,
   for (const LookupResult& each : AwaitLookup(
            session, "/v2/quorate/host-paths" + group, draft.path_questions)) {
     if (each.state == "refused")
-      session.Fail(Printable(absl::StrCat("nothing was changed: ", each.name,
-                                          ": ", each.message)));
+      session.Because({client::kSilentHostCode})
+          .Fail(Printable(absl::StrCat("nothing was changed: ", each.name, ": ",
+                                       each.message)));
     options.path_holders[each.name] = each.agent_ids;
     for (const std::string& path : each.missing)
       session.Progress(Printable(

@@ -25,6 +25,7 @@
 #include "core/cli/deploy/lines.h"
 #include "core/cli/setup/encoding.h"
 #include "core/cli/table.h"
+#include "core/client/causes.h"
 #include "core/client/codes.h"
 #include "core/client/credentials.h"
 #include "core/client/jobs.h"
@@ -185,8 +186,9 @@ std::string PreviewJob(Session& session, const Definition& job, bool exists) {
                ? text
                : text + " (this Chronos is too old to compare the definitions)";
   if (!change.ok()) {
-    session.Fail(absl::StrCat(job.file, ": job ", job.name, ": ",
-                              change.status().message()));
+    session.Because(client::CausesOf(change.status()))
+        .Fail(absl::StrCat(job.file, ": job ", job.name, ": ",
+                           change.status().message()));
   }
   if (change->fields.empty()) return "job " + job.name + " is unchanged";
   for (const client::FieldChange& field : change->fields)
@@ -224,8 +226,9 @@ DeployResult DeployJob(Session& session, const Definition& job, bool dry_run) {
   const std::string path = "/v1/scheduler/job/" + http::PercentEncode(job.name);
   const auto before = session.AskChronos<client::Job>({.target = path});
   if (!before.ok() && !IsUnknownJob(before.status())) {
-    session.Fail(absl::StrCat(job.file, ": job ", job.name, ": ",
-                              before.status().message()));
+    session.Because(client::CausesOf(before.status()))
+        .Fail(absl::StrCat(job.file, ": job ", job.name, ": ",
+                           before.status().message()));
   }
   DeployResult result;
   if (dry_run) {
@@ -239,8 +242,9 @@ DeployResult DeployJob(Session& session, const Definition& job, bool dry_run) {
        .target = "/v1/scheduler" + client::As<client::Job>(job.value).Route(),
        .body = json::ToText(job.value)});
   if (!stored.ok()) {
-    session.Fail(absl::StrCat(job.file, ": job ", job.name, ": ",
-                              stored.status().message()));
+    session.Because(client::CausesOf(stored.status()))
+        .Fail(absl::StrCat(job.file, ": job ", job.name, ": ",
+                           stored.status().message()));
   }
   WarnOfJob(session, job, result);
   const auto times =
@@ -262,7 +266,8 @@ void ConfirmRootDeletions(Session& session, const DefinitionFile& file,
                           const DeployOptions& options) {
   if (!file.names_root || options.replace_root || options.dry_run) return;
   const DeployResult preview = PreviewSilently(session, file, options);
-  if (preview.dry_run.is_null()) session.Fail(preview.message);
+  if (preview.dry_run.is_null())
+    session.Because(preview.codes).Fail(preview.message);
   const auto plan = client::As<client::DryRun>(preview.dry_run);
   std::vector<std::string> deleted;
   for (const client::Change& change : plan.changes) {
@@ -285,8 +290,9 @@ void CheckAllParts(Session& session, const DeployPlan& plan,
   for (const DefinitionFile& file : plan.deployments) {
     const DeployResult result = PreviewSilently(session, file, options);
     if (result.kind != DeployResult::Kind::kError) continue;
-    session.Fail(absl::StrCat(file.ids.size() == 1 ? file.ids[0] + ": " : "",
-                              result.message));
+    session.Because(result.codes)
+        .Fail(absl::StrCat(file.ids.size() == 1 ? file.ids[0] + ": " : "",
+                           result.message));
   }
   if (!plan.jobs.empty()) {
     session.Check(session.AskChronos<client::JobSummaryList>(

@@ -144,6 +144,8 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
     if (result) break;
     ShowFailedTask(session, crashes.front().task_id, crashes.front().agent_id);
   }
+  if (result->kind != DeployResult::Kind::kSucceeded)
+    session.Because(result->codes);
   if (result->kind == DeployResult::Kind::kError) session.Fail(result->message);
   if (!result->task_id.empty())
     ShowFailedTask(session, result->task_id, result->agent_id);
@@ -174,6 +176,7 @@ json::Value ReportResult(Session& session, const DeployResult& result) {
         out.Put("succeeded", succeeded).Put("message", result.message);
         out.PutIfSet("deploymentId", result.deployment_id);
         out.PutIfSet("warnings", result.warnings);
+        if (!succeeded) out.PutIfSet("codes", result.codes);
         out.Key("plan").Raw(marathon::ToText(result.dry_run));
       })));
 }

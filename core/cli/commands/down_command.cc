@@ -13,6 +13,7 @@
 #include "core/cli/compose/names.h"
 #include "core/cli/compose/replicas.h"
 #include "core/cli/table.h"
+#include "core/client/causes.h"
 #include "core/client/projects.h"
 #include "core/client/volumes.h"
 #include "core/marathon/spec/id.h"
@@ -143,7 +144,8 @@ void TakeProjectDown(Session& session) {
     result = RunDeployment(
         session, {"/v2/groups" + id + "?", "", {id}, "DELETE"}, options);
   } else if (!words.empty() && !with_volumes) {
-    session.Fail(result.message + "; 'mesos projects' lists the projects");
+    session.Because({client::kNotFoundCode})
+        .Fail(result.message + "; 'mesos projects' lists the projects");
   }
   if (with_volumes && result.kind == DeployResult::Kind::kSucceeded)
     DeleteProjectVolumes(session, *local, id, options.dry_run);

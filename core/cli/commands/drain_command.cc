@@ -59,7 +59,7 @@ struct AgentReport {
 
 AgentReport CheckReport(Session& session,
                         const absl::StatusOr<std::string>& body) {
-  if (!body.ok()) session.Fail(session.WithMasterHint(body.status()).message());
+  if (!body.ok()) session.FailWith(session.WithMasterHint(body.status()));
   client::AgentDrain agent = session.Check(DecodeAgentReport(body));
   agent.hostname = session.HostName(agent.hostname);
   return {*body, agent,

@@ -21,7 +21,7 @@ namespace {
 
 constexpr char kFollowUsage[] =
     R"(usage: mesos follow [flags] PROJECT [URL]
-       mesos follow [--now | --stop] PROJECT
+       mesos follow [--now | --pause | --stop] PROJECT
        mesos follow
 example: mesos follow shop https://git.example.com/shop.git --branch=main
          mesos follow shop --env-file=.env
@@ -41,6 +41,7 @@ followed.
   --now                   ends a running build, and deploys the latest commit
   --replace-volumes       like --now, for a commit that was refused because a
                           service would leave the volume that has its data
+  --pause                 holds commits until 'mesos start' or --now
   --stop                  stops following; the services stay
   --dry-run               shows which settings would change
   --detach                does not wait for the deployment
@@ -56,7 +57,7 @@ struct FollowFlags {
 
   std::optional<std::string> branch, path, credentials, env_file;
   std::optional<flags::Duration> every;
-  bool now = false, stop = false, detach = false;
+  bool now = false, pause = false, stop = false, detach = false;
   bool replace_volumes = false, dry_run = false;
 };
 
@@ -112,6 +113,13 @@ std::vector<std::string> SourceLines(const client::Source& source,
   if (!source.running_commit.empty() && source.running_commit != source.commit)
     lines.push_back("the project's version is commit " +
                     ShortCommit(source.running_commit));
+  if (!source.waiting_commit.empty())
+    lines.push_back(absl::StrCat("commit ", ShortCommit(source.waiting_commit),
+                                 " waits; --now deploys it at once"));
+  if (source.is_paused == true)
+    lines.push_back(Printable(absl::StrCat(
+        "commits are held until ",
+        problems::Advice(problems::Remedy::kStartProject, source.id))));
   if (source.retries) lines.emplace_back("the cluster will try again");
   if (IsOverruled(source))
     lines.emplace_back(
@@ -208,10 +216,31 @@ http::Request FollowRequest(Session& session, const std::string& project,
           })};
 }
 
+http::Request RequestOfSwitch(const std::string& target,
+                              const FollowFlags& flags) {
+  if (flags.stop) return {.method = "DELETE", .target = target};
+  if (flags.pause) return {.method = "POST", .target = target + "::pause"};
+  if (!flags.now) return {.target = target};
+  return {.method = "POST",
+          .target = absl::StrCat(
+              target, "::deploy",
+              flags.replace_volumes ? "?replaceVolumes=true" : "")};
+}
+
+// No value unless the project `id` follows a repository.
+std::optional<client::Source> FindFollowed(Session& session,
+                                           absl::string_view id) {
+  const auto source = session.AskMarathon<client::Source>(
+      {.target = absl::StrCat(wire::kSourcesPath, id)});
+  if (!source.ok() || source->repository.empty()) return std::nullopt;
+  return *source;
+}
+
 // A deployment that is no longer busy will not end by itself.
 bool IsUnderWay(const client::Source& source) {
-  return source.state == "waiting" || follow::NeedsWork(source) ||
-         source.is_busy;
+  return source.is_paused != true &&
+         (source.state == "waiting" || follow::NeedsWork(source) ||
+          source.is_busy);
 }
 
 // Prints the log as it grows. `shown` counts its lines.
@@ -241,8 +270,30 @@ SourceAnswer AwaitSource(Session& session, const std::string& target,
 
 }  // namespace
 
+// Without an answer, the wait has ended by the time that Marathon is back.
+void AwaitOverruledPushes(Session& session, const std::string& project) {
+  while (
+      FindFollowed(session, project).value_or(client::Source()).is_overruling)
+    session.Sleep(std::chrono::milliseconds(200));
+}
+
+void NoteThatCommitsStart(Session& session, const std::string& project) {
+  const std::optional<client::Source> source = FindFollowed(session, project);
+  if (!source || source->is_paused != false) return;
+  session.Note(Printable(absl::StrCat(
+      "note: the next commit will start ", project, "; ",
+      problems::Advice(problems::Remedy::kPauseCommits, project.substr(1)),
+      " holds commits until 'mesos start'")));
+}
+
+void NoteThatCommitsResume(Session& session, const std::string& project) {
+  if (FindFollowed(session, project).value_or(client::Source()).is_paused ==
+      true)
+    session.Progress("commits go on after this start");
+}
+
 void CancelCommitInBuild(Session& session, const std::string& target,
-                         bool dry_run,
+                         const std::string& project, bool dry_run,
                          client::Answer<client::RollbackChoice>& choice) {
   const std::string commit(choice.source["commit"].AsString());
   session.Progress(commit.empty()
@@ -256,6 +307,7 @@ void CancelCommitInBuild(Session& session, const std::string& target,
   if (std::exchange(choice.obstacle, "").empty()) return;
   choice.deployment = std::string(answer["deployment"].AsString());
   if (!choice.deployment.empty()) return;
+  if (!dry_run) AwaitOverruledPushes(session, project);
   ExitWith(session,
            {.message = dry_run ? "dry run: nothing was changed"
                                : "the running version stays; another rollback "
@@ -270,6 +322,7 @@ void FollowRepository(Session& session) {
   session.AddFlag(&flags.env_file, "env_file");
   session.AddFlag(&flags.every, "every");
   session.AddFlag(&flags.now, "now");
+  session.AddFlag(&flags.pause, "pause");
   session.AddFlag(&flags.stop, "stop");
   session.AddFlag(&flags.detach, "detach");
   session.AddFlag(&flags.replace_volumes, "replace_volumes");
@@ -280,8 +333,10 @@ void FollowRepository(Session& session) {
   if (sets && words.empty()) session.FailUsage("a setting needs PROJECT");
   if (flags.dry_run && !sets)
     session.FailUsage("--dry-run needs a URL or a setting");
-  if (flags.now + flags.stop > (words.size() == 1 && !sets ? 1 : 0))
-    session.FailUsage("give either --now or --stop, and only PROJECT");
+  if (flags.now + flags.pause + flags.stop >
+      (words.size() == 1 && !sets ? 1 : 0))
+    session.FailUsage(
+        "give one of --now, --pause and --stop, and only PROJECT");
   const auto all = session.Marathon({.target = wire::kSourcesPath});
   if (absl::IsNotFound(all.status()))
     session.Fail("following needs a Marathon of release 3.3 or later");
@@ -290,13 +345,10 @@ void FollowRepository(Session& session) {
   if (project.empty() || words[0].find_first_of("/:", 1) != std::string::npos)
     session.FailUsage("the first word is the project's name, such as shop");
   const std::string target = wire::kSourcesPath + ("/" + project);
-  http::Request request = {.target = target};
-  if (flags.stop) request.method = "DELETE";
-  if (flags.now) request = {.method = "POST", .target = target + "::deploy"};
-  if (flags.replace_volumes) request.target += "?replaceVolumes=true";
-  if (sets)
-    request = FollowRequest(session, project, words.size() == 2 ? words[1] : "",
-                            flags);
+  const http::Request request =
+      sets ? FollowRequest(session, project, words.size() == 2 ? words[1] : "",
+                           flags)
+           : RequestOfSwitch(target, flags);
   const json::Value answer = session.Check(session.Marathon(request));
   if (flags.dry_run)
     return session.Show(answer, {"dry run: nothing was changed"});

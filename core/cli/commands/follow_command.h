@@ -16,8 +16,15 @@ void FollowRepository(Session& session);
 // For a rollback at `target`: cancels the commit that `choice` names, and exits
 // unless `choice` then has more to undo.
 void CancelCommitInBuild(Session& session, const std::string& target,
-                         bool dry_run,
+                         const std::string& project, bool dry_run,
                          client::Answer<client::RollbackChoice>& choice);
+
+// These take the id of a project, and do nothing unless it is followed.
+// After a rollback, waits until a new push would no longer be taken for an
+// earlier one.
+void AwaitOverruledPushes(Session& session, const std::string& project);
+void NoteThatCommitsStart(Session& session, const std::string& project);
+void NoteThatCommitsResume(Session& session, const std::string& project);
 
 // Does the work of the project's follower until its token is about to expire.
 // The session's command line has been parsed.

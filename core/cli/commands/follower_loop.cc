@@ -59,6 +59,7 @@ class FollowerLoop {
     std::optional<absl::StatusOr<follow::Workspace::Head>> head = {};
     bool is_judged = false;
     std::unique_ptr<io::Job> job = {};
+    bool follows_rollback = false;
   };
   // One run of `mesos deploy`.
   struct Work {
@@ -123,6 +124,10 @@ class FollowerLoop {
   void LookForCommit() {
     const bool is_pushed = hook_calls_ != source_.hook_calls;
     const bool follows = !source_.repository.empty() && !source_.hold;
+    // Only a look that begins after a rollback finds all earlier pushes.
+    if (source_.is_overruling && look_ && !look_->follows_rollback)
+      look_.reset();
+    if (look_ && !source_.is_overruling) look_->follows_rollback = false;
     if (look_
             ? follows && look_->is_judged && (is_pushed || Now() >= next_look_)
             : follows || source_.state == "waiting")
@@ -149,6 +154,7 @@ class FollowerLoop {
   void StartLook(bool is_pushed) {
     hook_calls_ = source_.hook_calls;
     look_ = Look{source_.request, source_.commit, is_pushed, Now()};
+    look_->follows_rollback = source_.is_overruling;
     if (source_.repository.empty()) {
       look_->head = follow::Workspace::Head();
       return;
@@ -179,10 +185,17 @@ class FollowerLoop {
         std::exchange(look_->is_pushed, false));
     const bool has_new_key =
         source_.known_hosts.empty() && head.known_hosts != reported_keys_;
-    if (!begins && !has_new_key && source_.fetch_error.empty()) return;
+    const std::string& known = source_.waiting_commit.empty()
+                                   ? source_.commit
+                                   : source_.waiting_commit;
+    const bool has_news = source_.is_paused.has_value() && !source_.hold &&
+                          (head.commit != known || source_.is_overruling);
+    if (!begins && !has_news && !has_new_key && source_.fetch_error.empty())
+      return;
     if (begins) look_->commit = head.commit;
     const bool is_reported = Report([&](auto& out) {
       out.Put("fetchError", "").Put("knownHosts", head.known_hosts);
+      if (has_news) out.Put("head", head.commit);
       if (!begins) return;
       out.Put("state", source_.hold ? "planning" : "deploying");
       out.Put("commit", head.commit).Put("log", "");

@@ -11,6 +11,7 @@
 #include "core/cli/compose/cluster_state.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/table.h"
+#include "core/client/causes.h"
 #include "core/client/deployments.h"
 #include "core/client/instances.h"
 #include "core/client/refusal.h"
@@ -144,8 +145,7 @@ std::string ExpandServiceName(Session& session, const std::string& word) {
   const std::string id = IdOfService(session.shell(), word);
   if (id.empty()) return word;
   const auto found = FindWorkload(session, word);
-  if (absl::IsInvalidArgument(found.status()))
-    session.Fail(found.status().message());
+  if (absl::IsInvalidArgument(found.status())) session.FailWith(found.status());
   return found.ok() && found->id == id ? id : word;
 }
 
@@ -265,10 +265,12 @@ absl::StatusOr<Selection> SelectAtMasters(Session& session, const State& state,
                      workload.status().message()));
   }
   if (!workload.ok()) return selection;
-  return absl::NotFoundError(absl::StrCat(
-      workload->FullName(), " has no task yet; ",
-      problems::Advice(problems::Remedy::kExplainApp, workload->FullName()),
-      " tells why"));
+  return client::Because(
+      client::kNotRunningCode,
+      absl::NotFoundError(absl::StrCat(
+          workload->FullName(), " has no task yet; ",
+          problems::Advice(problems::Remedy::kExplainApp, workload->FullName()),
+          " tells why")));
 }
 
 absl::StatusOr<Selection> SelectAtFrameworks(Session& session,
@@ -327,7 +329,7 @@ void ListNames(Session& session) {
     session.Show(
         json::Value(json::Value::Object{{"names", json::Value(items)}}), names);
   }
-  if (!error.ok()) session.Fail(error.message());
+  if (!error.ok()) session.FailWith(error);
 }
 
 }  // namespace quorate::cli::commands

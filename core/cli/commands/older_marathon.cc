@@ -12,6 +12,7 @@
 #include "core/cli/table.h"
 #include "core/cli/workloads/history.h"
 #include "core/client/apps.h"
+#include "core/client/causes.h"
 #include "core/client/codes.h"
 #include "core/client/refusal.h"
 #include "core/json/copy.h"
@@ -85,9 +86,11 @@ void CheckUndo(Session& session, const std::string& path, bool force) {
            .Check(session.AskMarathon<client::DeploymentProgress>(
                {.target = "/v2/quorate" + path}))
            .rollback_of.empty())
-    session.Fail(
-        "the deployment is a rollback already; wait for it, or name a VERSION "
-        "with --force");
+    session.Because({client::kLockedCode})
+        .Fail(
+            "the deployment is a rollback already; wait for it, or name a "
+            "VERSION "
+            "with --force");
   const auto plan = session.Check(
       session.AskMarathon<client::DeploymentPlan>({.target = "/v2" + path}));
   for (const client::Step& step : plan.steps) {

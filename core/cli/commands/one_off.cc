@@ -29,7 +29,7 @@ marathon::Service ReadServiceToRun(Session& session, const json::Value& app) {
   marathon::Problems problems;
   const marathon::RunSpec spec =
       marathon::ReadApp(marathon::Field(app, problems));
-  if (!problems.empty()) session.Fail(problems.ToStatus().message());
+  if (!problems.empty()) session.FailWith(problems.ToStatus());
   if (!marathon::PoliciesOf(spec).joins_project || !spec.app()->container)
     session.Fail(Printable(spec.id) +
                  " is not a Compose service; use 'mesos exec'");

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/cli/commands/host_names.h"
 #include "core/cli/table.h"
+#include "core/client/causes.h"
 #include "core/client/refusal.h"
 #include "core/json/copy.h"
 #include "core/problems/remedies.h"
@@ -72,12 +73,14 @@ client::Operation ReadOperation(Session& session, const std::string& id,
                 : absl::IsNotFound(list.status()) && !RunsOnMaster(id))
     return Unsupported(kOlderLeader);
   if (!list.ok()) {
-    session.Fail(absl::StrCat("cannot follow ", Printable(id),
-                              ", which may go on: ", list.status().message()));
+    session.Because({client::kUnavailableCode})
+        .Fail(absl::StrCat("cannot follow ", Printable(id),
+                           ", which may go on: ", list.status().message()));
   }
   if (list->operations->empty())
-    session.Fail(absl::StrCat("there is no operation '", Printable(id),
-                              "'; see 'mesos operations'"));
+    session.Because({client::kNotFoundCode})
+        .Fail(absl::StrCat("there is no operation '", Printable(id),
+                           "'; see 'mesos operations'"));
   client::Operation operation = list->operations->front();
   if (!agent_id.empty() && operation.step == client::kStoppingStep) {
     operation.waiting.clear();
@@ -103,7 +106,7 @@ client::Operation ReadOperation(Session& session, const std::string& id,
       problems::AdviceUnless({.too_late = !operation.cancellable}, ", or $",
                              problems::Remedy::kCancelOperation, id),
       ".");
-  session.Fail(text, Session::kFailed);
+  session.Because({client::kUnfinishedCode}).Fail(text, Session::kFailed);
 }
 
 json::Value OperationJson(const client::Operation& operation) {
@@ -149,7 +152,7 @@ void ListOperations(Session& session, bool with_old) {
   } else {
     missing.Update(session.search_error());
   }
-  if (!missing.ok() && all.empty()) session.Fail(missing.message());
+  if (!missing.ok() && all.empty()) session.FailWith(missing);
   std::ranges::stable_sort(all, {}, &client::Operation::started);
   auto ended = std::ranges::count_if(all, &client::Operation::ended);
   std::erase_if(all, [&](const client::Operation& each) {
@@ -163,7 +166,7 @@ void ListOperations(Session& session, bool with_old) {
                OperationLines(all));
   if (missing.ok()) return;
   session.Note(absl::StrCat("the list is incomplete: ", missing.message()));
-  session.Exit(Session::kFailed);
+  session.Because(client::CausesOf(missing)).Exit(Session::kFailed);
 }
 
 }  // namespace
@@ -215,25 +218,27 @@ client::Operation RunOnMaster(Session& session, json::Value::Object body,
 
 void RequireNoneLeftDown(Session& session, const client::Operation& operation) {
   if (!operation.left_down.empty()) {
-    session.Fail(Printable(absl::StrCat(
-                     operation.subject,
-                     " is drained, but a service is down for lack of room; add "
-                     "a host",
-                     problems::AdviceUnless({}, ", or run $",
-                                            problems::Remedy::kReactivateHost,
-                                            operation.subject))),
-                 Session::kFailed);
+    session.Because({client::kNoRoomCode})
+        .Fail(Printable(absl::StrCat(
+                  operation.subject,
+                  " is drained, but a service is down for lack of room; add "
+                  "a host",
+                  problems::AdviceUnless({}, ", or run $",
+                                         problems::Remedy::kReactivateHost,
+                                         operation.subject))),
+              Session::kFailed);
   }
 }
 
 void RequireNoFailure(Session& session, const client::Operation& operation) {
   if (!operation.ended() || operation.state == "succeeded") return;
-  session.Fail(
-      Printable(
-          operation.error.empty()
-              ? absl::StrCat(operation.id, " has ended as ", operation.state)
-              : operation.error),
-      operation.state == "failed" ? Session::kFailed : Session::kError);
+  if (operation.state == "cancelled") session.Because({client::kCancelledCode});
+  session.Because(operation.codes)
+      .Fail(Printable(operation.error.empty()
+                          ? absl::StrCat(operation.id, " has ended as ",
+                                         operation.state)
+                          : operation.error),
+            operation.state == "failed" ? Session::kFailed : Session::kError);
 }
 
 client::Operation CancelOperation(Session& session,

@@ -9,10 +9,12 @@
 #include "absl/strings/str_join.h"
 #include "core/cli/commands/change_commands.h"
 #include "core/cli/commands/deployments.h"
+#include "core/cli/commands/follow_command.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/table.h"
 #include "core/cli/workloads/names.h"
+#include "core/client/causes.h"
 #include "core/client/refusal.h"
 #include "core/marathon/spec/id.h"
 #include "core/problems/remedies.h"
@@ -85,17 +87,18 @@ void ShowProjectFiles(Session& session) {
   const std::string subject =
       Printable(absl::StrCat("version ", number, " of ", project.id));
   if (version == project.versions.end()) {
-    session.Fail(
-        project.version == 0
-            ? absl::StrCat(
-                  "the project has no version, because its first deployment ",
-                  project.status == "Deploying"
-                      ? "has not ended; wait for it"
-                      : "was not completed; deploy it again")
-            : absl::StrCat(
-                  "there is no ", subject, "; ",
-                  problems::Advice(problems::Remedy::kListVersions, project.id),
-                  " lists the versions"));
+    session.Because({client::kNoVersionCode})
+        .Fail(
+            project.version == 0
+                ? absl::StrCat("the project has no version, because its first "
+                               "deployment ",
+                               project.status == "Deploying"
+                                   ? "has not ended; wait for it"
+                                   : "was not completed; deploy it again")
+                : absl::StrCat("there is no ", subject, "; ",
+                               problems::Advice(problems::Remedy::kListVersions,
+                                                project.id),
+                               " lists the versions"));
   }
   std::vector<client::ProjectFile> files = version->files;
   if (files.empty())
@@ -178,6 +181,7 @@ void StartProject(Session& session) {
       session, session.Parse({ChangeFlags::Usage(kStartUsage).c_str(),
                               RequiredNames(session), 1}));
   const client::Project project = session.Check(FindProject(session, word));
+  NoteThatCommitsResume(session, project.id);
   StartServices(session, RequestToSwitch(project, "start", flags.options()),
                 pull, flags.options());
 }
@@ -210,7 +214,7 @@ client::Project FindProjectInstead(Session& session, const std::string& word,
         !client::NobodyListens(project.status()))
       return session.Check(project);
   }
-  session.Fail(error.message());
+  session.FailWith(error);
 }
 
 void ShowProjectHistory(Session& session, const client::Project& project) {

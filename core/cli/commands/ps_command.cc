@@ -13,6 +13,7 @@
 #include "core/cli/compose/names.h"
 #include "core/cli/table.h"
 #include "core/cli/terminal.h"
+#include "core/client/causes.h"
 #include "core/client/instances.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/spec/encoding.h"
@@ -71,7 +72,7 @@ void AddContainerRows(Session& session, const json::Value& app,
   marathon::Problems problems;
   const marathon::Service service = marathon::DecodeService(
       marathon::ReadApp(marathon::Field(app, problems)));
-  if (!problems.empty()) session.Fail(problems.ToStatus().message());
+  if (!problems.empty()) session.FailWith(problems.ToStatus());
   const absl::string_view image =
       app["container"]["docker"]["image"].AsString();
   const auto add = [&](const client::AppTask& task, const std::string& status) {
@@ -127,9 +128,9 @@ void ShowContainers(Session& session) {
     shown.push_back(app);
   }
   if (shown.empty() && !words.empty())
-    session.Fail(
-        Printable(absl::StrCat("no project or service is named '", words[0],
-                               "'; 'mesos ps /' lists all")));
+    session.Because({client::kNotFoundCode})
+        .Fail(Printable(absl::StrCat("no project or service is named '",
+                                     words[0], "'; 'mesos ps /' lists all")));
   session.Show(json::Value(json::Value::Object{{"apps", json::Value(shown)}}),
                table.Lines());
 }

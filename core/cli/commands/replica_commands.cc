@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/table.h"
+#include "core/client/causes.h"
 #include "core/client/framework_client.h"
 #include "core/client/replicas.h"
 #include "core/problems/remedies.h"
@@ -69,8 +70,9 @@ void AwaitHealthyReplica(Session& session, const std::string& id,
     const auto replica =
         std::ranges::find(list.replicas, name, &client::AppReplica::name);
     if (replica == list.replicas.end())
-      session.Fail(Printable(name + " was scaled away meanwhile"),
-                   Session::kFailed);
+      session.Because({client::kSupersededCode})
+          .Fail(Printable(name + " was scaled away meanwhile"),
+                Session::kFailed);
     if (replica->state == "healthy" && replica->task_id != former) {
       return session.Show(
           list.source,
@@ -78,7 +80,8 @@ void AwaitHealthyReplica(Session& session, const std::string& id,
                                   " on ", session.HostName(replica->host)))});
     }
     if (limit && answered - start >= *limit)
-      session.Fail(Printable(name + " is not up again yet"), Session::kFailed);
+      session.Because({client::kUnfinishedCode})
+          .Fail(Printable(name + " is not up again yet"), Session::kFailed);
     if (std::exchange(shown, list.reason) != list.reason)
       session.Progress(Printable(shown));
   }
@@ -106,17 +109,19 @@ void ShowReplicas(Session& session) {
 void RestartReplica(Session& session, const Replica& replica,
                     const DeployOptions& options) {
   if (replica.task_id.empty())
-    session.Fail(Printable(absl::StrCat(
-        replica.name, " has no task; ",
-        problems::Advice(problems::Remedy::kExplainApp, replica.service),
-        " tells why")));
+    session.Because({client::kNotRunningCode})
+        .Fail(Printable(absl::StrCat(
+            replica.name, " has no task; ",
+            problems::Advice(problems::Remedy::kExplainApp, replica.service),
+            " tells why")));
   const auto list = session.Check(FetchReplicas(session, replica.service));
   for (const client::AppReplica& other : list.replicas) {
     if (options.force || other.name == replica.name ||
         other.state == "healthy" || replica.state != "healthy")
       continue;
-    session.Fail(Printable(absl::StrCat(other.name, " is ", other.state,
-                                        "; wait for it, or add --force")));
+    session.Because({client::kNotRunningCode})
+        .Fail(Printable(absl::StrCat(other.name, " is ", other.state,
+                                     "; wait for it, or add --force")));
   }
   // Marathon refuses a restart after which the service could not start again.
   const auto plan = session.Check(session.AskMarathon<client::DryRun>(
@@ -125,8 +130,9 @@ void RestartReplica(Session& session, const Replica& replica,
                               "/restart?dryRun=true",
                               options.force ? "&force=true" : "")}));
   if (!plan.locked_by.empty() && !options.force)
-    session.Fail(Printable(replica.service) +
-                 " is being deployed; wait for that, or add --force");
+    session.Because({client::kLockedCode})
+        .Fail(Printable(replica.service) +
+              " is being deployed; wait for that, or add --force");
   const std::string line = Printable(
       absl::StrCat(replica.name, replica.primary ? ", the primary," : "",
                    options.dry_run ? " would restart" : " restarts"));

@@ -14,6 +14,7 @@
 #include "core/auth/secret_name.h"
 #include "core/cli/commands/secret_users.h"
 #include "core/cli/table.h"
+#include "core/client/causes.h"
 #include "core/client/credentials.h"
 #include "core/problems/remedies.h"
 
@@ -189,14 +190,15 @@ std::string CheckUseOfSecret(Session& session, const std::string& name,
     return "";
   const auto [users, is_complete] = FindUsersOfSecret(session, name);
   if (purge && users.empty() && !is_complete)
-    session.Fail(name + " may be in use; try again, or add --force");
+    session.Because({client::kUnavailableCode})
+        .Fail(name + " may be in use; try again, or add --force");
   if (users.empty()) return "";
   const std::string use =
       absl::StrCat(name, " is used by ", Printable(absl::StrJoin(users, ", ")),
                    ", whose next start");
   if (purge || !FetchSecrets(session, /*deleted=*/true)) {
-    session.Fail(use +
-                 " would fail; remove it from there first, or add --force");
+    session.Because({client::kInUseCode})
+        .Fail(use + " would fail; remove it from there first, or add --force");
   }
   return absl::StrCat("warning: ", use, " will fail; for up to a week, ",
                       problems::Advice(problems::Remedy::kUndeleteSecret, name),

@@ -23,7 +23,7 @@ bool HasVolumesAt(Session& session, const std::string& id) {
   // An error must not turn a command to another volume.
   if (!list.ok() && !absl::IsNotFound(list.status()) &&
       !client::IsDenied(list.status()))
-    session.Fail(list.status().message());
+    session.FailWith(list.status());
   return list.ok() && !list->volumes.empty();
 }
 

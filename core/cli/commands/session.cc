@@ -15,6 +15,7 @@
 #include "core/cli/setup/settings.h"
 #include "core/cli/terminal.h"
 #include "core/cli/zookeeper_masters.h"
+#include "core/client/causes.h"
 #include "core/client/channel.h"
 #include "core/client/cluster.h"
 #include "core/client/codes.h"
@@ -155,7 +156,7 @@ void Session::LoadFlags(std::vector<std::string> flags,
 
 void Session::Connect() {
   const absl::Status found = shell_.FindServers(profile_, servers_);
-  if (!found.ok()) Fail(found.message());
+  if (!found.ok()) FailWith(found);
   const absl::StatusOr<std::string> authorization =
       shell_.Authorization(credential_);
   if (!authorization.ok()) FailUsage(authorization.status().message());
@@ -445,7 +446,7 @@ Session::Client& Session::Require(Framework& framework,
   if (Find(framework, named) != nullptr) return *framework.client;
   if (client::HttpStatusOf(search_error_) == 401 &&
       (servers_.chosen || servers_.master_is_named))
-    Fail(search_error_.message());
+    FailWith(search_error_);
   if (!servers_.chosen && !servers_.master_is_named &&
       Open(framework,
            &framework == &marathon_ ? servers_.fallback_marathon : "127.0.0.1")
@@ -578,10 +579,25 @@ void Session::Fail(absl::string_view message, int code) {
   if (json_) {
     std::string text;
     json::JsonWriter writer(&text);
-    writer.StartObject().Key("error").String(message).EndObject();
+    writer.StartObject().Key("error").String(message);
+    if (!causes_.empty())
+      json::WriteStrings(client::Causes(causes_.begin(), causes_.end()),
+                         writer.Key("codes"));
+    writer.EndObject();
     Print(text);
   }
   Exit(code == kError ? error_code_ : code);
+}
+
+void Session::FailWith(const absl::Status& error) {
+  if (client::IsDenied(error)) Because({client::kForbiddenCode});
+  Because(client::CausesOf(error)).Fail(error.message());
+}
+
+Session& Session::Because(const client::Causes& causes) {
+  causes_.insert(causes.begin(), causes.end());
+  shell_.OnCauses(causes_);
+  return *this;
 }
 
 void Session::FailUsage(absl::string_view message) {

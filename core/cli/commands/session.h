@@ -31,6 +31,7 @@
 #include "core/cli/commands/shell.h"
 #include "core/cli/leader/leader_client.h"
 #include "core/cli/survey.h"
+#include "core/client/causes.h"
 #include "core/client/decode.h"
 #include "core/client/framework_client.h"
 #include "core/client/hosts.h"
@@ -220,14 +221,17 @@ class Session {
   }
 
   [[noreturn]] void Exit(int code);
-  // With --json, also prints {"error": message}.
+  // Adds to the causes of the coming failure; see client/causes.h.
+  Session& Because(const client::Causes& causes);
+  // With --json, these also print {"error": message, "codes": causes}.
   [[noreturn]] void Fail(absl::string_view message, int code = kError);
+  [[noreturn]] void FailWith(const absl::Status& error);
   [[noreturn]] void FailUsage(absl::string_view message);
 
   // Returns the value, or fails with the error.
   template <typename T>
   T Check(absl::StatusOr<T> result) {
-    if (!result.ok()) Fail(result.status().message());
+    if (!result.ok()) FailWith(result.status());
     return *std::move(result);
   }
 
@@ -277,6 +281,7 @@ class Session {
   size_t live_rows_ = 0;
   std::string authorization_;
   int error_code_ = kError;
+  std::set<std::string> causes_;
   std::function<void()> cleanup_ = [] {};
 
   io::Environment* environment_ = nullptr;

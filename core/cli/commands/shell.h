@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -103,6 +104,8 @@ class Shell {
   // The simulator ends a command by unwinding its stack from one of these two,
   // so neither a callback nor a destructor may call them.
   virtual void RunLoopUntil(const std::function<bool()>& done) = 0;
+  // Gets the causes that the command has found for its failure so far.
+  virtual void OnCauses(const std::set<std::string>& /*codes*/) {}
   // Does not return.
   virtual void Exit(int code) = 0;
 

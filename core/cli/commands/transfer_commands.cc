@@ -16,6 +16,7 @@
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/volume_command.h"
 #include "core/cli/table.h"
+#include "core/client/causes.h"
 #include "core/client/refusal.h"
 #include "core/client/transfers.h"
 #include "core/marathon/json/object.h"
@@ -213,8 +214,9 @@ TransferAnswer FollowTransfer(Session& session, client::Transfer& transfer,
   io::Instant heard = clock.Now(), printed = heard;
   for (std::string line;; session.Sleep(kTransferPoll)) {
     if (deadline && clock.Now() > *deadline)
-      session.Fail("the transfer goes on; see 'mesos volume transfers'",
-                   Session::kFailed);
+      session.Because({client::kUnfinishedCode})
+          .Fail("the transfer goes on; see 'mesos volume transfers'",
+                Session::kFailed);
     auto answer = session.AskMarathon<client::TransferList>(
         {.target = TransfersPath(SubjectOf(transfer))});
     if (!answer.ok() && !client::IsDenied(answer.status()) &&
@@ -225,8 +227,8 @@ TransferAnswer FollowTransfer(Session& session, client::Transfer& transfer,
     const auto found =
         std::ranges::find(list.transfers, transfer.id, &client::Transfer::id);
     if (found == list.transfers.end())
-      session.Fail(
-          "Marathon has forgotten the transfer; see 'mesos volume list'");
+      session.Because({client::kUnavailableCode})
+          .Fail("Marathon has forgotten the transfer; see 'mesos volume list'");
     const bool is_due = found->step != transfer.step || line.empty() ||
                         heard - printed >= kTransferLineInterval;
     transfer = *found;
@@ -257,6 +259,7 @@ TransferAnswer AwaitTransfers(Session& session,
     last = FollowTransfer(session, transfer, deadline);
     for (const std::string& each : transfer.warnings)
       session.Note(Printable(each));
+    session.Because(transfer.codes);
     if (!transfer.undone_by.empty()) {
       failures.push_back(TransferOutcome(session, transfer));
       transfer.id = transfer.undone_by;
@@ -386,7 +389,8 @@ void FinishTransfers(Session& session, const std::string& verb,
                                 ? TransferLines(WithHostNames(session, started))
                                 : std::vector<std::string>());
   if (verb == "restore" && !started.left_out.empty())
-    session.Exit(Session::kFailed);
+    session.Because({client::kNoBackupCode, client::kTransferRunsCode})
+        .Exit(Session::kFailed);
 }
 
 // Only a cluster from 'mesos init' has a schedule, which not every user may

@@ -308,7 +308,7 @@ void Why(Session& session) {
     if (const auto project = FindProject(session, word); project.ok())
       return ShowWholeProject(session, *project, /*explains=*/true);
   }
-  if (!asks_master) session.Fail(workload.status().message());
+  if (!asks_master) session.FailWith(workload.status());
   if (absl::IsNotFound(report.status()) && ExplainTask(session, word)) return;
   session.Fail(absl::StrCat(workload.status().message(), "\n",
                             report.status().message()));

@@ -17,6 +17,7 @@
 #include "core/cli/commands/transfer_commands.h"
 #include "core/cli/drain/drain_client.h"
 #include "core/cli/table.h"
+#include "core/client/causes.h"
 #include "core/client/maintenance.h"
 #include "core/client/volumes.h"
 #include "core/marathon/spec/id.h"
@@ -487,7 +488,9 @@ void CreateVolume(Session& session, const std::string& name,
                   const std::string& host) {
   const client::AgentDrain agent =
       session.Check(DecodeAgentReport(session.Master(ReportRequest(host))));
-  if (!agent.connected) session.Fail("that agent is not connected; start it");
+  if (!agent.connected)
+    session.Because({client::kSilentHostCode})
+        .Fail("that agent is not connected; start it");
   session.Check(session.Marathon(
       {.method = "POST",
        .target = absl::StrCat(NamedVolumePath(name),
@@ -505,9 +508,11 @@ void CreateVolume(Session& session, const std::string& name,
           {Printable(absl::StrCat("created ", name, " on ", volume->host))});
     session.Sleep(kVolumePollPause);
   }
-  session.Fail(
-      "the agent has not created the volume; check that it and the masters run "
-      "this release");
+  session.Because({client::kSilentHostCode})
+      .Fail(
+          "the agent has not created the volume; check that it and the masters "
+          "run "
+          "this release");
 }
 
 // Docker's verbs.

@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "core/cli/deploy/lines.h"
 #include "core/cli/table.h"
+#include "core/client/causes.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/resolved_image.h"
@@ -220,7 +221,8 @@ Deployer::Deployer(io::Clock& clock, client::FrameworkClient& client,
       Finish(Kind::kFailed,
              absl::StrCat(failure_, failure_.empty() ? "" : "; ",
                           "stopped waiting after ", TextOf(*options_.wait),
-                          "; 'mesos apps' shows what is still being deployed"));
+                          "; 'mesos apps' shows what is still being deployed"),
+             {client::kUnfinishedCode});
     });
   }
   following_ = result_.deployment_id = options_.follow;
@@ -241,12 +243,17 @@ client::FrameworkClient::Done Deployer::Then(OnAnswer<T> on_answer,
     } else if (absl::IsUnavailable(answer.status()) && last_answer_ &&
                clock_.Now() - *last_answer_ < kMaxOutage) {
       Report("outage", "", absl::StrCat(error, "; retrying"));
+      if (submitted_ && following_.empty())
+        result_.codes = {client::kRepeatedCode};
       RunLater(retry);
     } else if (absl::IsNotFound(answer.status()) && file_.method == "DELETE" &&
                submitted_ && following_.empty()) {
       Finish(Kind::kSucceeded, "deleted");  // The first answer was lost.
     } else {
-      Finish(Kind::kError, WithIds(error));
+      // The deployment may go on.
+      if (!following_.empty())
+        result_.codes.push_back(client::kUnavailableCode);
+      Finish(Kind::kError, WithIds(error), client::CausesOf(answer.status()));
     }
   };
 }
@@ -389,7 +396,8 @@ void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
       return Finish(Kind::kFailed,
                     absl::StrCat("the definition is stored already, but is not "
                                  "in effect; correct it or restart the app: ",
-                                 ObstacleLine(app)));
+                                 ObstacleLine(app)),
+                    {client::kNotRunningCode, "app=" + app.id});
     }
   }
   if (success_.empty()) {
@@ -416,7 +424,8 @@ void Deployer::OnRechecked(const client::Answer<client::DryRun>& dry_run) {
                      "deployment has changed it or rolled it back; ",
                      problems::Advice(problems::Remedy::kExplainApp,
                                       Printable(change.id)),
-                     " tells more"));
+                     " tells more"),
+        {client::kSupersededCode});
   }
   Finish(Kind::kSucceeded, success_);
 }
@@ -439,15 +448,18 @@ void Deployer::OnProgress(
   for (const client::AppSummary& app : progress.actions) {
     Warn(WarningLines(app));
     if (CannotRun(app)) {
-      return Finish(Kind::kFailed,
-                    absl::StrCat("the definition is stored, but cannot run: ",
-                                 ObstacleLine(app)));
+      return Finish(
+          Kind::kFailed,
+          absl::StrCat("the definition is stored, but cannot run: ",
+                       ObstacleLine(app)),
+          {client::kNoRoomCode, client::kNotRunningCode, "app=" + app.id});
     }
     if (AwaitsPromotion(app) && app.canary->stable_fails) {
       return Finish(Kind::kFailed,
                     absl::StrCat("the stable version of ", Printable(app.id),
                                  " fails, but its canaries are healthy; 'mesos "
-                                 "promote' replaces it with theirs"));
+                                 "promote' replaces it with theirs"),
+                    {client::kInstanceFailedCode, "app=" + app.id});
     }
     const std::string line = absl::StrCat(step, SummaryLine(app));
     if (IsNews(Printable(app.id),
@@ -502,6 +514,7 @@ void Deployer::OnOutcome(const client::DeploymentProgress& outcome) {
     success_ = std::move(message);
     return Inspect();
   }
+  std::ranges::copy(outcome.codes, std::back_inserter(result_.codes));
   result_.task_id = outcome.task_id;
   result_.agent_id = outcome.agent_id;
   if (outcome.rollback_id.empty()) {
@@ -604,7 +617,9 @@ void Deployer::Report(const std::string& subject, const std::string& gist,
   if (IsNews(subject, gist)) print_(line);
 }
 
-void Deployer::Finish(Kind kind, std::string message) {
+void Deployer::Finish(Kind kind, std::string message,
+                      const client::Causes& codes) {
+  result_.codes.insert(result_.codes.end(), codes.begin(), codes.end());
   finished_ = true;
   next_step_.Cancel();
   deadline_.Cancel();

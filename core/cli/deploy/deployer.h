@@ -79,6 +79,7 @@ struct DeployResult {
   // The older deployments that go on now that this one has ended.
   std::vector<std::string> awaited_by = {};
   std::vector<client::AppSummary> apps = {};  // As Marathon showed them last.
+  std::vector<std::string> codes = {};        // See client/causes.h.
 };
 
 // Marathon cannot tell a second database from a second worker, so it only
@@ -143,7 +144,8 @@ class Deployer {
   // Prints `line` if it is news.
   void Report(const std::string& subject, const std::string& gist,
               const std::string& line);
-  void Finish(DeployResult::Kind kind, std::string message);
+  void Finish(DeployResult::Kind kind, std::string message,
+              const std::vector<std::string>& codes = {});
 
   io::Clock& clock_;
   client::FrameworkClient& client_;

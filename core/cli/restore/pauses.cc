@@ -104,6 +104,8 @@ void SettleWorkloads(io::WallTime now, marathon::State& state,
                                .created_at = workload.created_at};
     settled.service_record.listens_beside_predecessor =
         workload.service_record.listens_beside_predecessor;
+    settled.service_record.was_reachable =
+        workload.service_record.was_reachable;
     stored[StrCat(keys::kWorkload, id)] = EncodeWorkload(settled, spec.get());
   }
 }

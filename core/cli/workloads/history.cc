@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "core/cli/table.h"
 #include "core/client/apps.h"
+#include "core/client/causes.h"
 #include "core/marathon/json/diff.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/json/text.h"
@@ -124,9 +125,11 @@ absl::StatusOr<Value> RollbackTarget(const Value::Array& versions,
       return WithInstances(*each, current.instances);
     }
   }
-  return absl::NotFoundError(
-      refusal(version.empty() ? " has no earlier definition"
-                              : " has no version '" + version + "'"));
+  return client::Because(
+      client::kNoVersionCode,
+      absl::NotFoundError(refusal(version.empty()
+                                      ? " has no earlier definition"
+                                      : " has no version '" + version + "'")));
 }
 
 Value WithInstances(const Value& definition, int64_t instances) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/client/codes.h"
 #include "core/marathon/admission/checks.h"
 #include "core/marathon/engine/deployments/migrations.h"
@@ -242,8 +243,10 @@ absl::StatusOr<Admitted> Admit(const Applicant& applicant, EditContext context,
   context.notes = &notes;
   context.caller = &applicant.caller;
   absl::StatusOr<Change> edited = edit(context);
-  const absl::Status valid =
-      client::WithCodes(WithOwnIds(applicant, edited.status()), {kInvalid});
+  const absl::Status valid = client::WithCodes(
+      WithOwnIds(applicant, edited.status()),
+      {kInvalid,
+       absl::IsNotFound(edited.status()) ? client::kNotFoundCode : kInvalid});
   if (!valid.ok() && !notes.invalid_change) return valid;
   Change& change = valid.ok() ? *edited : *notes.invalid_change;
   const absl::Status allowed =

@@ -73,9 +73,10 @@ void CheckSecretsOfStopped(Review& review) {
     for (const auto& [key, source] : entry.after->secrets) {
       // The command has only just stored the secrets that its files define.
       const bool must_exist =
-          intent.project ? intent.project->external_secrets.contains(source)
-                         : intent.is_rollback ||
-                               !ConfigDiffers(*entry.before, *entry.after);
+          intent.project && !intent.is_rollback
+              ? intent.project->external_secrets.contains(source)
+              : intent.is_rollback ||
+                    !ConfigDiffers(*entry.before, *entry.after);
       if (!must_exist || !LacksSecret(review.state, *entry.after, source))
         continue;
       const absl::string_view name = absl::StripPrefix(source, "/");

@@ -48,6 +48,13 @@ struct Change {
   // `groups` includes every ancestor of what changed, with its new version.
   std::map<std::string, SpecChange> specs;
   std::map<std::string, GroupChange> groups;
+
+  // The rest tells the history what the change means, and is not stored.
+  // By id, the versions of the earlier definitions that it brings back.
+  std::map<std::string, Version> restored_versions = {};
+  // The same for a rollback that knows its revisions; see state/revisions.h.
+  std::map<std::string, Version> restored_revisions = {};
+  bool declares_replicas = false;  // They come from a project's file.
 };
 
 // Extends `change` with the `later` change that was made to its result.

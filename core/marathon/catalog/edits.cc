@@ -95,8 +95,12 @@ absl::StatusOr<Change> Revert(const Catalog& catalog, const Change& done,
   for (const auto& [id, entry] : done.specs) {
     if (entry.before && status.ok()) status = draft.Restore(*entry.before);
   }
-  if (!status.ok()) return status;
-  return std::move(draft).Finish();
+  RETURN_IF_ERROR(status);
+  ASSIGN_OR_RETURN(Change change, std::move(draft).Finish());
+  for (const auto& [id, entry] : done.specs) {
+    if (entry.before) change.restored_versions[id] = entry.before->version;
+  }
+  return change;
 }
 
 RevertiblePart FindRevertiblePart(const Catalog& catalog, const Change& done,

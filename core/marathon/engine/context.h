@@ -50,6 +50,8 @@ struct Context {
   std::set<std::string> reconfigured = {};
   ServiceWatch* services = nullptr;  // Null outside an Engine.
   RunWitness* witness = nullptr;     // Null outside an Engine.
+  // Gets each change of the catalog when it has been applied.
+  std::function<void(const Change&)> on_change = [](const Change&) {};
 };
 
 }  // namespace quorate::marathon

@@ -45,6 +45,7 @@
 #include "core/marathon/engine/supervisor.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/verdict/service_watch.h"
+#include "core/marathon/engine/verdict/summary.h"
 #include "core/marathon/engine/volumes/file_sender.h"
 #include "core/marathon/engine/volumes/host_changes.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
@@ -129,6 +130,7 @@ class Engine::Core final : public scheduler::Scheduler,
     RouteMessages();
     context.services = &services;
     context.witness = &witness;
+    context.on_change = std::bind_front(&Projects::OnChange, &projects);
     launcher.set_named_volumes(&named_volumes);
     launcher.set_transfers(&transfers);
     supervisor.PublishTo(network);
@@ -142,6 +144,7 @@ class Engine::Core final : public scheduler::Scheduler,
         [this](const DeploymentPlan& plan, DeploymentOutcome::Result result) {
           projects.OnDeploymentEnded(plan, result);
           leases.OnDeploymentEnded(plan);
+          commits.OnDeploymentEnded(plan);
         });
     deployer.Recover();
     projects.set_observer(std::bind_front(&ProjectJobs::Update, &project_jobs));
@@ -233,9 +236,8 @@ class Engine::Core final : public scheduler::Scheduler,
   Launcher launcher;
   RouteWatch routes{context};
   Deployer deployer;
-  ServiceWatch services{
-      context, calls,    tracker,
-      routes,  projects, std::bind_front(&Deployer::OnExpired, &deployer)};
+  ServiceWatch services{context, calls, tracker, routes,
+                        std::bind_front(&Deployer::OnExpired, &deployer)};
   RunWitness witness{context, calls};
   OneOffLeases leases{context, deployer};
   Sources sources{context, deployer, environment_.random()};
@@ -666,6 +668,10 @@ const RouteWatch& Engine::routes() const { return core_->routes; }
 
 const ServiceWatch& Engine::services() const { return core_->services; }
 
+ServiceSummary Engine::SummaryOf(const Workload& workload) const {
+  return Summarize(core_->context, workload);
+}
+
 NamedVolumes& Engine::named_volumes() { return core_->named_volumes; }
 
 VolumeSurvey& Engine::volume_survey() { return core_->volume_survey; }
@@ -729,6 +735,7 @@ absl::Status Engine::CheckInvariants() const {
   core_->reservations.CheckInvariants(check);
   core_->named_volumes.CheckInvariants(check);
   core_->supervisor.CheckInvariants(check);
+  core_->projects.CheckInvariants(core_->stored.state(), check);
   CheckStored(state(), core_->stored.state(), check);
   return check.status();
 }

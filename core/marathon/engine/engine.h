@@ -58,6 +58,7 @@ class RouteWatch;
 class ServiceWatch;
 class Transfers;
 class VolumeSurvey;
+struct ServiceSummary;
 class WrittenFiles;
 
 struct Submitted {
@@ -183,6 +184,7 @@ class Engine {
   RouteWatch& routes();
   const RouteWatch& routes() const;
   const ServiceWatch& services() const;
+  ServiceSummary SummaryOf(const Workload& workload) const;
   NamedVolumes& named_volumes();
   VolumeSurvey& volume_survey();
   Transfers& transfers();

@@ -37,6 +37,10 @@ void CheckStored(const State& state, const store::State& stored,
           "an instance is stored with its definition");
     }
   }
+  for (const auto& [id, tree] : state.revisions) {
+    check.Require(read(keys::kRevisions, id) == EncodeRevisions(tree), id,
+                  "each change of a history is stored");
+  }
   for (const auto& [id, deployment] : state.deployments) {
     check.Require(read(keys::kStep, id) == absl::StrCat(deployment.step), id,
                   "the step of a deployment is stored");

@@ -163,8 +163,7 @@ void WriteConsequence(const Consequence& each, ObjectWriter& out) {
 }
 
 // With restores=VERSION, the new definition has that version's configuration
-// time, as after the rollback of a deployment. The history then shows that the
-// versions in between were undone.
+// time, as after the rollback of a deployment, and also its revision.
 absl::StatusOr<Change> AsRestoration(const Call& call, Change change) {
   const std::optional<std::string> text = call.query.Last("restores");
   if (!text) return change;
@@ -181,6 +180,7 @@ absl::StatusOr<Change> AsRestoration(const Call& call, Change change) {
         "the parameter 'restores' must name a kept version that differs from "
         "this definition at most in its number of instances");
   }
+  change.restored_versions[call.id] = *version;
   if (entry == change.specs.end() || !entry->second.Restarts()) return change;
   RunSpec spec = *wanted;
   spec.last_config_change_at = earlier->last_config_change_at;
@@ -365,7 +365,7 @@ http::Response Acknowledge(const Call& call,
   call.engine.projects().OnRequest(*submitted->change,
                                    call.request.principal.value_or(""));
   http::Response response = render(*submitted);
-  call.engine.commits().OnChange(*submitted->change);
+  call.engine.commits().OnChange(*submitted->change, submitted->deployment_id);
   response.headers.Set("Marathon-Deployment-Id", submitted->deployment_id);
   const WarningsById warnings = Joined(
       of_admission,

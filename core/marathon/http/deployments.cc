@@ -44,14 +44,14 @@ std::set<std::string> DroppedTasksIn(const Call& call) {
 }
 
 void ReadProbes(const Call& call, RouteWatch::BalancerReport& report) {
-  constexpr size_t kMaxServers = 1000;
   constexpr size_t kMaxAddressBytes = 21;
   size_t count = 0;
   for (const auto& [id, servers] : call.body["probes"].members()) {
     if (call.state().FindWorkload(id) == nullptr) continue;
     auto& probes = report.probes[id];
     for (const auto& [address, connected] : servers.members()) {
-      if (address.size() > kMaxAddressBytes || ++count > kMaxServers) continue;
+      if (address.size() > kMaxAddressBytes || ++count > RouteWatch::kMaxProbes)
+        continue;
       probes[address] = connected.is_bool() ? std::optional(connected.AsBool())
                                             : std::nullopt;
     }
@@ -106,8 +106,9 @@ std::optional<DeploymentOutcome> FindOutcome(const Call& call) {
     return ReadsAllOf(call, *change) ? std::optional(*found) : std::nullopt;
   }
   DeploymentOutcome outcome = *found;
-  if (!call.Reads(kRootId))
-    outcome.reason = outcome.task_id = outcome.agent_id = "";
+  if (call.Reads(kRootId)) return outcome;
+  outcome.reason = outcome.task_id = outcome.agent_id = "";
+  outcome.codes.clear();
   return outcome;
 }
 

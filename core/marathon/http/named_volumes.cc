@@ -8,6 +8,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/replicas.h"
@@ -81,20 +82,27 @@ bool HasReachableUser(const State& state, const VolumeCopy& copy) {
 absl::Status CheckUnused(const Call& call) {
   const VolumeCopy* current = call.state().FindVolume(call.id);
   if (current != nullptr && !current->hold.empty() && !AwaitsImport(*current)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(call.id, " cannot be deleted now: ", current->hold));
+    return client::Because(
+        client::Causes{client::kInUseCode, client::kTransferRunsCode},
+        absl::FailedPreconditionError(
+            absl::StrCat(call.id, " cannot be deleted now: ", current->hold)));
   }
   if (current != nullptr && HasReachableUser(call.state(), *current)) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "A task is using ", call.id, "; stop its apps and jobs first"));
+    return client::Because(
+        client::kInUseCode,
+        absl::FailedPreconditionError(absl::StrCat(
+            "A task is using ", call.id, "; stop its apps and jobs first")));
   }
   const std::vector<std::string> apps = AppsUsing(call.state(), call.id);
   if (apps.empty() || call.query.Flag("force")) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      call.Reads(apps.front()) ? apps.front() : "Another team's app", " uses ",
-      call.id,
-      "; delete the app first, or add --force (force=true) to let it start on "
-      "an empty volume"));
+  return client::Because(
+      client::kInUseCode,
+      absl::FailedPreconditionError(absl::StrCat(
+          call.Reads(apps.front()) ? apps.front() : "Another team's app",
+          " uses ", call.id,
+          "; delete the app first, or add --force (force=true) to let it start "
+          "on "
+          "an empty volume")));
 }
 
 absl::StatusOr<CopyList> CopiesToPurge(const Call& call) {
@@ -152,9 +160,11 @@ absl::Status CheckCreation(const Call& call, const std::string& agent_id) {
     return absl::AlreadyExistsError(
         absl::StrCat("The volume ", call.id, " exists"));
   if (call.state().unrecorded.searching) {
-    return absl::FailedPreconditionError(
-        "Marathon was restored from a backup, and not every agent has said "
-        "which volumes it has; see 'mesos help volume'");
+    return client::Because(
+        client::kSilentHostCode,
+        absl::FailedPreconditionError(
+            "Marathon was restored from a backup, and not every agent has said "
+            "which volumes it has; see 'mesos help volume'"));
   }
   const std::string limit = VolumeLimit(call.state(), call.id);
   return limit.empty() ? absl::OkStatus()

@@ -34,6 +34,7 @@ client::Operation OperationOf(const records::Transfer& transfer) {
       .started = FormatTimestamp(io::WallTime() +
                                  std::chrono::seconds(transfer.started_at())),
       .cancellable = runs};
+  view.codes.assign(transfer.codes().begin(), transfer.codes().end());
   if (transfer.error() == Transfers::kCancelled) view.state = "cancelled";
   if (runs)
     view.waiting = {absl::StrCat(transfer.volume(), ": ", transfer.step())};

@@ -15,9 +15,10 @@
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/projects/project_jobs.h"
 #include "core/marathon/engine/projects/projects.h"
+#include "core/marathon/engine/projects/rollback_choice.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/verdict/holds.h"
-#include "core/marathon/engine/verdict/service_watch.h"
+#include "core/marathon/engine/verdict/summary.h"
 #include "core/marathon/engine/volumes/file_store.h"
 #include "core/marathon/engine/volumes/written_files.h"
 #include "core/marathon/http/balancer_reports.h"
@@ -28,8 +29,6 @@
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/service_policies.h"
 #include "core/marathon/state/obstacles.h"
-#include "core/marathon/state/replicas.h"
-#include "core/marathon/views/services.h"
 #include "core/marathon/views/warnings.h"
 #include "core/problems/remedies.h"
 #include "core/problems/report.h"
@@ -44,46 +43,8 @@ constexpr io::Duration kRelaunchGrace = std::chrono::seconds(10);
 // A deployment, a move, a replacement or an order usually ends within this
 // time.
 constexpr io::Duration kChangeGrace = std::chrono::minutes(2);
-constexpr io::Duration kFailureMemory = std::chrono::minutes(2);
-constexpr int kRepeatedFailures = 3;
 // By then a new leader has had the volumes on filling disks measured.
 constexpr io::Duration kMeasuringTime = std::chrono::minutes(5);
-
-struct ServingCensus {
-  int serving = 0;
-  bool failing = false;     // Something has failed, and is not merely starting.
-  std::string crash;        // The latest of several failures in a row.
-  std::string silent_host;  // That of any one instance.
-};
-
-ServingCensus TakeServingCensus(const Workload& workload, io::WallTime now) {
-  const auto is_recent = [now](io::WallTime time) {
-    return std::chrono::abs(now - time) < kFailureMemory;
-  };
-  ServingCensus census{.failing = workload.suspended};
-  if (const auto& last = workload.last_failure; last && is_recent(last->time)) {
-    census.failing = true;
-    if (workload.failures >= kRepeatedFailures &&
-        last->condition == Condition::kFailed)
-      census.crash = last->message;
-  }
-  for (const auto& [id, instance] : workload.instances.all()) {
-    if (instance.unreachable_since || instance.suspicion != Suspicion::kNone) {
-      census.silent_host = instance.agent->hostname;
-      census.failing = true;
-      continue;
-    }
-    const TaskProcess& process = instance.tasks.front().process;
-    census.serving +=
-        instance.condition() == Condition::kRunning && Serves(instance);
-    census.failing |=
-        VerdictOnProcess(instance).state == ServiceVerdict::kFailed;
-    if (process.failures >= kRepeatedFailures && process.restarted_at &&
-        is_recent(*process.restarted_at))
-      census.crash = process.message;
-  }
-  return census;
-}
 
 bool IsBeingChanged(const Call& call, const Workload& workload) {
   return !workload.deployment_id.empty() ||
@@ -96,30 +57,26 @@ bool IsBeingChanged(const Call& call, const Workload& workload) {
                              });
 }
 
-// True if the last hour's version of its project has changed the service.
+// True if an upgrade of the last hour has made the service's revision, and a
+// rollback would undo it.
 bool WasJustUpgraded(const Call& call, const Workload& workload) {
-  const Project& project =
-      call.engine.projects().Get(ProjectOf(workload.active));
-  const ProjectVersion* current = project.Find(project.current);
-  const ProjectVersion* previous =
-      current ? project.Find(current->previous) : nullptr;
-  return previous != nullptr && workload.deployment_id.empty() &&
-         call.clock.WallNow() - current->time < std::chrono::hours(1) &&
-         previous->services.contains(workload.id) &&
-         ConfigDiffers(*previous->services.at(workload.id), *workload.active);
+  const RevisionTree& tree = call.state().revisions.at(workload.id);
+  return call.clock.WallNow() - tree.head < std::chrono::hours(1) &&
+         !tree.periods.empty() && tree.periods.rbegin()->first == tree.head &&
+         !ProjectOf(workload.active).empty() &&
+         !RollbackChooser(call.state(), call.engine.projects(),
+                          call.engine.commits(), workload.id)
+              .Choose()
+              .value_or(RollbackChoice())
+              .version.empty();
 }
 
-void AddAppProblem(const Call& call, const Workload& workload, Found& out) {
+void AddAppProblem(const Call& call, const Workload& workload,
+                   const ServiceSummary& summary, Found& out) {
   if (!workload.active || RunsOnce(*workload.active) || workload.Wanted() == 0)
     return;
-  const ServingCensus census =
-      TakeServingCensus(workload, call.clock.WallNow());
-  const bool lacks_primary = RoutesToPrimary(workload.instances) &&
-                             PrimaryOf(workload.instances) == nullptr;
-  const Instance* primary = PrimaryOf(workload.instances);
-  const bool has_sick_primary =
-      primary != nullptr && primary->healthy() == false;
-  if (census.serving >= workload.Wanted() && census.crash.empty() &&
+  const bool lacks_primary = summary.primary == ServiceSummary::kMissing;
+  if (summary.serving >= workload.Wanted() && summary.crash.empty() &&
       !lacks_primary)
     return;
   const std::string& id = workload.id;
@@ -127,36 +84,36 @@ void AddAppProblem(const Call& call, const Workload& workload, Found& out) {
       .subject = "app:" + id,
       .remedy = "see " + problems::Advice(problems::Remedy::kExplainApp, id),
       .owner = id,
-      .host = census.silent_host};
+      .host = summary.silent_host};
   std::string reason = call.engine.WaitReason(workload);
-  if (census.serving == 0 || lacks_primary) {
+  if (summary.serving == 0 || lacks_primary) {
     problem.kind = "app_down";
     problem.severity = problems::Severity::kCritical;
     problem.summary =
-        id + (census.serving == 0 ? " is down" : " has no primary");
-    if (!census.failing)
+        id + (summary.serving == 0 ? " is down" : " has no primary");
+    if (!summary.is_failing)
       problem.grace =
           IsBeingChanged(call, workload) ? kChangeGrace : kRelaunchGrace;
-  } else if (has_sick_primary) {
+  } else if (summary.primary == ServiceSummary::kUnhealthy) {
     // It gets all connections, however many standbys are healthy.
     problem.kind = "app_down";
     problem.severity = problems::Severity::kCritical;
     problem.summary = absl::StrCat("the primary of ", id, " is unhealthy");
     problem.grace = kRelaunchGrace;
-  } else if (!census.crash.empty()) {
+  } else if (!summary.crash.empty()) {
     problem.kind = "app_failing";
     problem.summary = id + " keeps failing";
-    reason = census.crash;
+    reason = summary.crash;
   } else {
     problem.kind = "app_degraded";
-    problem.summary = absl::StrCat(id, " has ", census.serving, " of ",
+    problem.summary = absl::StrCat(id, " has ", summary.serving, " of ",
                                    workload.Wanted(), " instances");
     // A rolling upgrade may lack one instance after another for a long time.
-    problem.grace = census.failing                   ? 2 * kRelaunchGrace
+    problem.grace = summary.is_failing               ? 2 * kRelaunchGrace
                     : IsBeingChanged(call, workload) ? 5 * kChangeGrace
                                                      : kChangeGrace;
   }
-  if (!census.crash.empty() && WasJustUpgraded(call, workload))
+  if (!summary.crash.empty() && WasJustUpgraded(call, workload))
     absl::StrAppend(&problem.remedy, ", or undo its upgrade with ",
                     problems::Advice(problems::Remedy::kRollBack, id));
   if (!reason.empty()) absl::StrAppend(&problem.summary, ": ", reason);
@@ -369,7 +326,8 @@ bool HasRefusedRoute(const Call& call, const RunSpec& spec) {
   return !found.empty() && found.at(spec.id).leaves_unserved;
 }
 
-void AddRouteProblem(const Call& call, const RunSpec& spec, bool has_balancers,
+void AddRouteProblem(const Call& call, const RunSpec& spec,
+                     const ServiceSummary& summary, bool has_balancers,
                      Found& out) {
   const std::string& id = spec.id;
   if (AddReportedRoute(call, id, out)) return;
@@ -378,10 +336,9 @@ void AddRouteProblem(const Call& call, const RunSpec& spec, bool has_balancers,
       .subject = "app:" + id,
       .remedy = "see " + problems::Advice(problems::Remedy::kExplainApp, id),
       .owner = id};
-  const Workload& workload = *call.state().FindWorkload(id);
   // The stored failure also lasts while a later deployment tries again.
-  std::string fault = workload.service_record.failure_text;
-  if (!fault.empty() && workload.service_record.unproven)
+  std::string fault = summary.fault;
+  if (!fault.empty() && summary.is_unproven)
     problem.severity = problems::Severity::kCritical;
   if (fault.empty() && has_balancers && HasRefusedRoute(call, spec)) {
     // The warning itself may name the app of another team.
@@ -491,10 +448,12 @@ void AddProblems(const Call& call, io::Duration tenure,
   Found& out = findings.problems;
   const bool has_balancers = !call.balancers.List().empty();
   for (const auto& [id, spec] : call.catalog().specs()) {
-    AddAppProblem(call, *call.state().FindWorkload(id), out);
-    AddEndedWorkers(*call.state().FindWorkload(id), out);
-    AddWrittenFiles(call, *call.state().FindWorkload(id), out);
-    AddRouteProblem(call, *spec, has_balancers, out);
+    const Workload& workload = *call.state().FindWorkload(id);
+    const ServiceSummary summary = call.engine.SummaryOf(workload);
+    AddAppProblem(call, workload, summary, out);
+    AddEndedWorkers(workload, out);
+    AddWrittenFiles(call, workload, out);
+    AddRouteProblem(call, *spec, summary, has_balancers, out);
     if (call.issuer != nullptr) AddCertificateProblems(call, *spec, out);
   }
   for (const auto& [id, workload] : call.state().workloads)

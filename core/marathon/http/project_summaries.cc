@@ -12,6 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/marathon/engine/projects/projects.h"
+#include "core/marathon/engine/verdict/summary.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
@@ -28,11 +29,9 @@ constexpr size_t kMaxServicesOfOne = 100;
 struct SummedService {
   RunSpecPtr spec;
   const Workload* workload;
-  int wanted;
-  int available;
-  bool has_failed;
+  ServiceSummary summary;
 
-  bool is_degraded() const { return available < wanted || has_failed; }
+  bool is_degraded() const { return summary.is_degraded; }
 };
 
 struct SummedGroup {
@@ -53,10 +52,7 @@ std::vector<SummedGroup> SumGroups(const Call& call) {
     const Workload& workload = *call.state().FindWorkload(spec->id);
     SummedGroup& group = groups[parent == kRootId ? spec->id : parent];
     group.services.push_back(
-        {spec, &workload, workload.Wanted(*spec),
-         workload.instances.Count(Availability::kAvailable) +
-             workload.instances.Count(Availability::kLeaving),
-         workload.service_record.failure != ServiceCause::kNone});
+        {spec, &workload, call.engine.SummaryOf(workload)});
     group.matches |= absl::StrContains(spec->id, search);
   }
   std::vector<SummedGroup> found;
@@ -98,25 +94,20 @@ void WriteServiceLinks(const RunSpec& spec, ObjectWriter& out) {
 void WriteSummedGroup(const Call& call, const SummedGroup& group,
                       ObjectWriter& out) {
   int wanted = 0, available = 0;
-  bool deploys = false, outdated = false, stopped = true, compose = false;
+  ServiceSummary::Status status = ServiceSummary::kStopped;
+  bool compose = false;
   Version changed;
   for (const SummedService& each : group.services) {
-    wanted += each.wanted;
-    available += std::min(each.available, each.wanted);
-    deploys |= !each.workload->deployment_id.empty();
-    outdated |= each.workload->instances.Live(Config::kOutdated) > 0;
-    stopped &= each.spec->instances == 0;
+    wanted += each.summary.wanted;
+    available += std::min(each.summary.available, each.summary.wanted);
+    status = std::max(status, each.summary.status);
     compose |= !ProjectOf(each.spec).empty();
     changed = std::max(changed, each.spec->version);
   }
   const bool is_app = group.services.front().spec->id == group.id;
   out.Put("id", group.id);
   out.Put("kind", compose ? "project" : is_app ? "app" : "group");
-  out.Put("status", deploys             ? "Deploying"
-                    : stopped           ? "Stopped"
-                    : group.is_degraded ? "Degraded"
-                    : outdated          ? "Interrupted"
-                                        : "Running");
+  out.Put("status", NameOf(status));
   out.Put("instances", wanted).Put("available", available);
   out.Put("changed", changed).Put("serviceCount", group.services.size());
   if (const int64_t version = call.engine.projects().Get(group.id).current)
@@ -133,7 +124,7 @@ void WriteSummedGroup(const Call& call, const SummedGroup& group,
               [&](const SummedService& each, ObjectWriter& item) {
                 WriteSummary(call.engine, *each.workload, call.clock.Now(),
                              item, WarningsOf(call, {each.spec->id}));
-                item.Put("available", each.available);
+                item.Put("available", each.summary.available);
                 if (each.spec->app()) WriteServiceLinks(*each.spec, item);
               });
 }

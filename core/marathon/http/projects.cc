@@ -10,10 +10,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/client/causes.h"
 #include "core/marathon/admission/translations.h"
 #include "core/marathon/engine/projects/commits.h"
 #include "core/marathon/engine/projects/project_jobs.h"
 #include "core/marathon/engine/projects/projects.h"
+#include "core/marathon/engine/verdict/summary.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/project_summaries.h"
 #include "core/marathon/http/responses.h"
@@ -152,7 +154,9 @@ absl::StatusOr<Change> EditProject(const Call& call,
     if (request.kept.contains(id)) spec = request.kept.at(id);
     admission.Admit(spec, id, item);
   }
-  return std::move(admission).Finish();
+  ASSIGN_OR_RETURN(Change change, std::move(admission).Finish());
+  change.declares_replicas = !context.keep_instances;
+  return change;
 }
 
 // A service stays in its deployed translation if that saves its containers and
@@ -292,6 +296,11 @@ void WriteProjectVersion(const Call& call, const Project& project,
     out.Put("previous", version.previous);
     out.Put("changed", DifferingServices(version.services, previous->services));
   }
+  {
+    ObjectWriter revisions = out.Object("revisions");
+    for (const auto& [id, revision] : version.revisions)
+      revisions.Put(id, revision);
+  }
   std::set<std::string> secrets;
   for (const auto& [id, spec] : version.services) {
     for (const auto& [name, source] : spec->secrets) secrets.insert(source);
@@ -311,28 +320,28 @@ void WriteProject(const Call& call, const std::string& id, ObjectWriter& out) {
   const std::set<std::string> running = DeploymentsOf(call.state(), id);
   std::vector<std::string> ids;
   int wanted = 0, available = 0;
-  bool lacks_instances = false;
-  bool interrupted = false;
+  // The services that a deployment removes are no longer listed.
+  ServiceSummary::Status status =
+      running.empty() ? ServiceSummary::kStopped : ServiceSummary::kDeploying;
   for (const auto& [service, spec] : services) {
-    const Workload& workload = *call.state().FindWorkload(service);
-    const int own = workload.instances.Count(Availability::kAvailable) +
-                    workload.instances.Count(Availability::kLeaving);
+    const ServiceSummary summary =
+        call.engine.SummaryOf(*call.state().FindWorkload(service));
     ids.push_back(service);
-    wanted += workload.Wanted(*spec);
-    available += own;
-    interrupted |= workload.instances.Live(Config::kOutdated) > 0;
-    lacks_instances |= own < workload.Wanted(*spec);
+    wanted += summary.wanted;
+    available += summary.available;
+    status = std::max(status, summary.status);
   }
-  out.Put("id", id).Put("status", !running.empty()           ? "Deploying"
-                                  : HasNoInstances(services) ? "Stopped"
-                                  : lacks_instances          ? "Degraded"
-                                  : interrupted              ? "Interrupted"
-                                                             : "Running");
+  out.Put("id", id).Put("status", NameOf(status));
   out.Put("services", ids).Put("instances", wanted).Put("available", available);
   out.Put("deployments", std::vector(running.begin(), running.end()));
   WriteProjectJobs(call.engine.project_jobs(), services, out);
   if (Embeds(call, "origins")) WriteOrigins(project.OriginsOf(services), out);
   if (project.current != 0) out.Put("version", project.current);
+  if (!project.stopped.empty()) {
+    ObjectWriter stopped = out.Object("stopped");
+    for (const auto& [service, count] : project.stopped)
+      stopped.Put(service, count);
+  }
   out.PutEach("versions", std::views::reverse(project.versions),
               [&](const auto& each, ObjectWriter& item) {
                 WriteProjectVersion(call, project, each.first, item);
@@ -422,11 +431,15 @@ http::Response StartProject(const Call& call) {
            services.at(each.first)->instances > 0;
   });
   if (counts.empty() && !services.empty() && HasNoInstances(services)) {
-    return MessageResponse(409,
-                           absl::StrCat("The services of ", call.id,
-                                        " were stopped one by one; scale them, "
-                                        "or deploy the project again"));
+    return ErrorResponse(client::Because(
+        client::kNotFoundCode, absl::FailedPreconditionError(absl::StrCat(
+                                   "The services of ", call.id,
+                                   " were stopped one by one; scale them, "
+                                   "or deploy the project again"))));
   }
+  // Otherwise the end of the deployment lets the commits go on.
+  if (counts.empty() && !IntentOf(call).dry_run)
+    call.engine.commits().SetPaused(call.id, false);
   return ScaleProject(call, counts, DeploymentResult);
 }
 
@@ -439,8 +452,10 @@ http::Response RestartProject(const Call& call) {
     return each.second->instances == 0 || RunsOnce(*each.second);
   });
   if (services.empty())
-    return MessageResponse(409, absl::StrCat("No service of ", call.id, " runs",
-                                             HowToStart(call)));
+    return ErrorResponse(client::Because(
+        client::kNotRunningCode,
+        absl::FailedPreconditionError(absl::StrCat(
+            "No service of ", call.id, " runs", HowToStart(call)))));
   for (const std::string& id : call.query.All("except")) services.erase(id);
   Intent intent = IntentOf(call);
   intent.verify = call.query.Flag("verify", true);

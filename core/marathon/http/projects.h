@@ -20,6 +20,7 @@ http::Response StartProject(const Call& call);
 http::Response RestartProject(const Call& call);
 http::Response RenewLease(const Call& call);
 
+http::Response ListRevisions(const Call& call);
 http::Response GetRollback(const Call& call);
 http::Response PostRollback(const Call& call);
 

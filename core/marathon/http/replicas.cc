@@ -8,6 +8,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/wait_reason.h"
@@ -82,18 +83,22 @@ absl::StatusOr<std::vector<std::string>> VolumesToReplace(const Call& call) {
   const Workload& workload = *call.state().FindWorkload(call.id);
   const RunSpecPtr& spec = workload.active;
   if (!spec || !HasReplicaVolumes(*spec) || !IsReplicated(*spec)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(call.id,
-                     " runs no replicas with volumes of their own; 'mesos "
-                     "restart' replaces its instances"));
+    return client::Because(
+        client::Causes{client::kNotFoundCode, client::kLockedCode},
+        absl::FailedPreconditionError(
+            absl::StrCat(call.id,
+                         " runs no replicas with volumes of their own; 'mesos "
+                         "restart' replaces its instances")));
   }
   int index = 0;
   if (!absl::SimpleAtoi(call.query.Last("index").value_or(""), &index) ||
       index < 1 || index > spec->instances) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        call.id, " has ", spec->instances,
-        " replicas, and none with that index; see ",
-        problems::Advice(problems::Remedy::kShowReplicas, call.id)));
+    return client::Because(
+        client::Causes{client::kNotFoundCode, client::kLockedCode},
+        absl::InvalidArgumentError(absl::StrCat(
+            call.id, " has ", spec->instances,
+            " replicas, and none with that index; see ",
+            problems::Advice(problems::Remedy::kShowReplicas, call.id))));
   }
   std::vector<std::string> names = NamedVolumesOf(*spec, index);
   // The other replicas keep a volume that they have in common.
@@ -107,18 +112,22 @@ absl::StatusOr<std::vector<std::string>> VolumesToReplace(const Call& call) {
     const VolumeCopy* copy = call.state().FindVolume(name);
     if (other != nullptr && !(other->scheduled() && copy != nullptr &&
                               call.state().agents.IsSilent(copy->agent->id))) {
-      return absl::FailedPreconditionError(
-          absl::StrCat(name,
-                       " is being moved, backed up or restored; wait, or "
-                       "cancel that (see 'mesos operations')"));
+      return client::Because(
+          client::kTransferRunsCode,
+          absl::FailedPreconditionError(
+              absl::StrCat(name,
+                           " is being moved, backed up or restored; wait, or "
+                           "cancel that (see 'mesos operations')")));
     }
   }
   if (call.query.Flag("force")) return names;
   if (HasLostAllReplicas(call.state(), *spec)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(ReplicaName(call.id, index),
-                     " would stay empty: ", WayBackOfReplicas(call, *spec),
-                     ". To begin without data, add --force (force=true)"));
+    return client::Because(
+        client::Causes{client::kLosesDataCode, client::kSilentHostCode},
+        absl::FailedPreconditionError(
+            absl::StrCat(ReplicaName(call.id, index),
+                         " would stay empty: ", WayBackOfReplicas(call, *spec),
+                         ". To begin without data, add --force (force=true)")));
   }
   RETURN_IF_ERROR(CheckReplaceable(workload, index));
   return names;

@@ -158,8 +158,12 @@ void WriteProgress(const Call& call, const std::string& id,
   out.PutIfSet("heldServices", held);
   if (running != nullptr) out.Put("operation", IdOf(*running));
   if (is_submitted) out.Put("deploymentId", running->deployment());
-  out.Put("busy", commits.IsBusy(id))
-      .Put("retries", Commits::WillRetry(record));
+  // A follower of 3.4 knows no pause.
+  out.Put("busy", commits.IsBusy(id) || record.progress().is_paused());
+  out.Put("retries", Commits::WillRetry(record));
+  out.Put("paused", record.progress().is_paused());
+  out.Put("overruling", commits.IsOverruling(record));
+  out.PutIfSet("waitingCommit", record.progress().waiting_commit());
   out.Put("replaceVolumes", record.progress().replaces_volumes());
   out.PutIfSet("commit", record.commit()).Put("log", record.log());
   out.Put("skippedLines", record.progress().skipped_lines());
@@ -218,7 +222,8 @@ bool KeepsCommit(const Call& call, const SourceRecord& earlier,
       settings.path() != earlier.path())
     return false;
   const Commits& commits = call.engine.commits();
-  if (commits.IsRolledBack(call.id) || earlier.progress().is_cancelled())
+  if (commits.IsRolledBack(call.id) || earlier.progress().is_cancelled() ||
+      earlier.progress().is_paused())
     return true;
   if (settings.variables() != earlier.variables()) return false;
   if (const records::Operation* running = commits.Running(call.id))
@@ -264,6 +269,7 @@ absl::StatusOr<Commits::Report> ReadReport(const Call& call) {
   constexpr size_t kMaxBytes = 3 * wire::kSourceLogBytes;
   read("commit", kMaxSourceWordBytes, report.commit);
   read("after", kMaxSourceWordBytes, report.after);
+  read("head", kMaxSourceWordBytes, report.head);
   read("log", kMaxBytes, report.log);
   read("fetchError", kMaxBytes, report.fetch_error);
   read("knownHosts", kMaxBytes, report.known_hosts);
@@ -406,6 +412,12 @@ http::Response DeploySource(const Call& call) {
   if (const auto commit = call.query.Last("commit"))
     wish.set_planned_commit(commit->substr(0, kMaxSourceWordBytes));
   call.engine.commits().Request(call.id, std::move(record), wish);
+  return GetSource(call);
+}
+
+http::Response PauseSource(const Call& call) {
+  if (call.engine.sources().Find(call.id) == nullptr) return NoSource(call);
+  call.engine.commits().SetPaused(call.id, call.request.method == "POST");
   return GetSource(call);
 }
 

@@ -24,6 +24,7 @@ http::Response ListSources(const Call& call);
 http::Response GetSource(const Call& call);
 http::Response PutSource(const Call& call);
 http::Response DeploySource(const Call& call);
+http::Response PauseSource(const Call& call);
 http::Response ReportOnSource(const Call& call);
 http::Response DeleteSource(const Call& call);
 

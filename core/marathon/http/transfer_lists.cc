@@ -38,6 +38,7 @@ void WriteTransfer(const records::Transfer* transfer, ObjectWriter& out) {
   out.Put("switched", t.switched())
       .Put("error", t.error())
       .PutIfSet("backup", t.backup());
+  out.PutIfSet("codes", TextsOf(t.codes()));
   out.PutIfSet("companions", TextsOf(t.companions()));
   out.PutIfSet("warnings", TextsOf(t.warnings()));
   out.PutIfSet("newVolumes", TextsOf(t.new_volumes()));

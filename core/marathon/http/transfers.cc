@@ -16,6 +16,7 @@
 #include "absl/strings/str_split.h"
 #include "core/auth/secret_name.h"
 #include "core/backup/schedule.h"
+#include "core/client/causes.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/http/call.h"
@@ -193,9 +194,11 @@ absl::Status NoRepositoryFor(const Call& call) {
           ", or give --repository"));
     }
   }
-  return absl::FailedPreconditionError(
-      absl::StrCat("No repository is known for ", SubjectOfPlan(call.id),
-                   "; give --repository, and --secret or --password_file"));
+  return client::Because(
+      client::kNoBackupCode,
+      absl::FailedPreconditionError(absl::StrCat(
+          "No repository is known for ", SubjectOfPlan(call.id),
+          "; give --repository, and --secret or --password_file")));
 }
 
 absl::Status ReadTransferRequest(const Call& call, TransferRequest& request) {
@@ -256,16 +259,20 @@ absl::Status CheckNoReplicaIsSetBack(const Call& call,
       record.force() || record.has_scope() || !app)
     return absl::OkStatus();
   if (HasLostAllReplicas(call.state(), *app))
-    return absl::FailedPreconditionError(absl::StrCat(
-        call.id, " belongs to one of several replicas; ",
-        "no replica is left, so name the service ", app->id, " instead"));
-  return absl::FailedPreconditionError(
-      absl::StrCat(call.id,
-                   " belongs to one of several replicas, and the others may "
-                   "rely on what it has acknowledged since; use 'mesos "
-                   "replace', restore it with --as=NAME, or add --force. "
-                   "A restore of ",
-                   app->id, " sets back all replicas"));
+    return client::Because(
+        client::kLosesDataCode,
+        absl::FailedPreconditionError(absl::StrCat(
+            call.id, " belongs to one of several replicas; ",
+            "no replica is left, so name the service ", app->id, " instead")));
+  return client::Because(
+      client::kLosesDataCode,
+      absl::FailedPreconditionError(absl::StrCat(
+          call.id,
+          " belongs to one of several replicas, and the others may "
+          "rely on what it has acknowledged since; use 'mesos "
+          "replace', restore it with --as=NAME, or add --force. "
+          "A restore of ",
+          app->id, " sets back all replicas")));
 }
 
 absl::Status CheckDestination(const Call& call, const TransferRecord& record) {
@@ -275,8 +282,10 @@ absl::Status CheckDestination(const Call& call, const TransferRecord& record) {
       std::ranges::none_of(agents.all(), [&](const auto& each) {
         return each.second.registered && each.second.agent->IsCalled(to);
       })) {
-    return absl::NotFoundError(absl::StrCat("No agent has the name or id '", to,
-                                            "'; see 'mesos agents'"));
+    return client::Because(
+        client::kSilentHostCode,
+        absl::NotFoundError(absl::StrCat("No agent has the name or id '", to,
+                                         "'; see 'mesos agents'")));
   }
   if (ReplacesReplicas(record) && !record.force() &&
       call.engine.options().volume_retention == io::Duration::zero() &&
@@ -333,9 +342,12 @@ bool GivesWay(const TransferRecord& other) {
 }
 
 absl::Status TransferIsInTheWay(const TransferRecord& other) {
-  return absl::FailedPreconditionError(absl::StrCat(
-      "The transfer ", other.id(), " has not ended; wait for it, or run ",
-      problems::Advice(problems::Remedy::kCancelTransfer, other.volume())));
+  return client::Because(
+      client::kTransferRunsCode,
+      absl::FailedPreconditionError(absl::StrCat(
+          "The transfer ", other.id(), " has not ended; wait for it, or run ",
+          problems::Advice(problems::Remedy::kCancelTransfer,
+                           other.volume()))));
 }
 
 absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
@@ -387,8 +399,9 @@ absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
         RETURN_IF_ERROR(call.caller.Check(rights::Right::kAdminister, name));
     }
     if (!each.has_data)
-      return absl::FailedPreconditionError("The volume is still being created" +
-                                           hint);
+      return client::Because(client::kNotRunningCode,
+                             absl::FailedPreconditionError(
+                                 "The volume is still being created" + hint));
     if (record.kind() == record.MOVE && each.agent->IsCalled(record.to())) {
       return absl::FailedPreconditionError(
           absl::StrCat("The volume is on ", record.to(), " already"));
@@ -571,11 +584,13 @@ absl::StatusOr<std::string> SourceOfService(const Call& call,
     return ReplicasKey(service.id);
   if (std::ranges::count_if(keys, std::not_fn(IsReplicasKey)) == 1)
     return keys.front();
-  return absl::FailedPreconditionError(
-      absl::StrCat("Several replicas of ", service.id,
-                   " have backups of their own; restore ", service.id,
-                   " with the --backup=ID that all should get, or with --all "
-                   "for each one's own"));
+  return client::Because(
+      client::kLosesDataCode,
+      absl::FailedPreconditionError(absl::StrCat(
+          "Several replicas of ", service.id,
+          " have backups of their own; restore ", service.id,
+          " with the --backup=ID that all should get, or with --all "
+          "for each one's own")));
 }
 
 bool IsLostPlan(const Call& call, const std::string& key,
@@ -597,9 +612,11 @@ absl::Status WantRestoresWithin(const Call& call, WantedTransfers& wanted) {
   const bool has_several = within.size() > 1 || only_lost;
   if (has_several && (call.body["backup"].AsString() != "latest" ||
                       !call.body["as"].is_null())) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        call.id,
-        " has several volumes, so it takes only --backup=latest, and no --as"));
+    return client::Because(client::kInUseCode,
+                           absl::InvalidArgumentError(absl::StrCat(
+                               call.id,
+                               " has several volumes, so it takes only "
+                               "--backup=latest, and no --as")));
   }
   absl::Status refusal;
   for (const auto& [own_key, service] : within) {

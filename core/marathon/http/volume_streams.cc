@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
@@ -91,9 +92,10 @@ absl::Status PrepareExport(const Call& call, records::Transfer& record) {
   const VolumeCopy* current = call.state().FindVolume(call.id);
   // To a client, 404 means that Marathon predates this route.
   if (current == nullptr || AwaitsImport(*current))
-    return absl::FailedPreconditionError(
-        absl::StrCat("There is no named volume '", call.id,
-                     "' with data; see 'mesos volume list'"));
+    return client::Because(client::kNotFoundCode,
+                           absl::FailedPreconditionError(absl::StrCat(
+                               "There is no named volume '", call.id,
+                               "' with data; see 'mesos volume list'")));
   const VolumeSharers sharers(call.state(), {call.id});
   for (const RunSpecPtr& spec : sharers.specs()) {
     const Workload* user = call.state().FindWorkload(spec->id);
@@ -113,11 +115,13 @@ http::Response StartStream(const Call& call,
                                                    records::Transfer&)) {
   Transfers& transfers = call.engine.transfers();
   if (const records::Transfer* other = transfers.UnfinishedOf(call.id)) {
-    return MessageResponse(
-        409, absl::StrCat("The transfer ", other->id(),
-                          " has not ended; wait for it, or run ",
-                          problems::Advice(problems::Remedy::kCancelTransfer,
-                                           other->volume())));
+    return ErrorResponse(
+        client::Because(client::kTransferRunsCode,
+                        absl::FailedPreconditionError(absl::StrCat(
+                            "The transfer ", other->id(),
+                            " has not ended; wait for it, or run ",
+                            problems::Advice(problems::Remedy::kCancelTransfer,
+                                             other->volume())))));
   }
   records::Transfer record;
   record.set_volume(call.id);

@@ -56,6 +56,7 @@ struct DeploymentOutcome {
   // The task whose output may explain a failure, or empty.
   std::string task_id;
   std::string agent_id;
+  std::vector<std::string> codes = {};  // See client/causes.h.
 };
 
 }  // namespace quorate::marathon

@@ -37,7 +37,11 @@ enum class ServiceCause : uint8_t {
   kJobUnverified = 18,  // Its project has yet to work.
   kJobUnconfirmed = 19,
   kJobRefused = 20,
-  kLast = kJobRefused,
+  kNoPrimary = 21,
+  // These two are only ever waived.
+  kPortsHidden = 22,        // An agent cannot list the sockets.
+  kConnectionUntried = 23,  // No load balancer can probe it.
+  kLast = kConnectionUntried,
 };
 
 // The TCP ports on which all instances of one configuration last listened.
@@ -63,6 +67,10 @@ struct ServiceRecord {
   std::vector<PortRecord> ports;
   // Two instances have listened at once, so a new one needs no lock to listen.
   bool listens_beside_predecessor = false;
+  // Some instance has got requests, so an upgrade must find a primary.
+  bool was_reachable = false;
+  // The evidence that the active definition was not asked for.
+  std::set<ServiceCause> waived = {};
 };
 
 }  // namespace quorate::marathon

@@ -39,6 +39,10 @@ int ChooseSlot(const Workload& workload, const Instance& instance) {
     if (workload.instances.IsCurrent(other) && !other.evacuating)
       staying.insert(other.slot);
   }
+  // After scaling, the slot that has the files need not be the lowest free one.
+  for (const int slot : workload.vacated_slots) {
+    if (!held.contains(slot)) return slot;
+  }
   int unused = 1;
   while (held.contains(unused)) ++unused;
   // If no instance is missing, this one starts before its predecessor stops.

@@ -20,6 +20,7 @@
 #include "core/marathon/state/definition_sizes.h"
 #include "core/marathon/state/deployment.h"
 #include "core/marathon/state/reservation.h"
+#include "core/marathon/state/revisions.h"
 #include "core/marathon/state/volume_copy.h"
 #include "core/marathon/state/workload.h"
 
@@ -87,6 +88,9 @@ class State : public DeploymentRecords, public VolumeRecords {
   // The names of the masters' secrets, once the masters have sent them. Not
   // stored.
   std::optional<std::set<std::string>> stored_secrets;
+  // Owned by engine/projects. Each id of catalog.specs() has a tree, and so has
+  // each service in a project's versions.
+  RevisionTrees revisions;
 
  private:
   std::unordered_map<std::string, Instance*> by_task_;

@@ -121,6 +121,8 @@ struct Workload {
   // Describes the failure of a new instance that fails the deployment, which
   // ends in the same turn.
   std::string rejection;
+  // Its cause as in client/causes.h, or empty if an instance has failed.
+  std::string rejection_code;
   // The task whose output may explain why the deployment fails in this turn.
   std::optional<TaskFailure> culprit;
   // Set while a deployment with canaries locks this id.
@@ -129,6 +131,8 @@ struct Workload {
   // ---- Owned by engine/placement ----
   // The ids of the agents that a rebalancing has chosen for the next launches.
   std::vector<std::string> destinations;
+  // The slots of the instances whose homes are the destinations.
+  std::set<int> vacated_slots;
 
   // ---- Owned by engine/instances ----
   std::optional<TaskFailure> last_failure;

@@ -180,6 +180,9 @@ void WriteServiceRecord(const ServiceRecord& service,
   if (service.unproven) record.set_unproven(true);
   if (service.listens_beside_predecessor)
     record.set_listens_beside_predecessor(true);
+  if (service.was_reachable) record.set_was_reachable(true);
+  for (const ServiceCause each : service.waived)
+    record.add_waived(static_cast<uint32_t>(each));
   if (service.failure != ServiceCause::kNone) {
     record.set_failure_cause(static_cast<uint32_t>(service.failure));
     record.set_failure_text(service.failure_text);
@@ -201,6 +204,11 @@ void WriteServiceRecord(const ServiceRecord& service,
 ServiceRecord ReadServiceRecord(const records::Workload& record) {
   ServiceRecord service{.unproven = record.unproven()};
   service.listens_beside_predecessor = record.listens_beside_predecessor();
+  service.was_reachable = record.was_reachable();
+  for (const uint32_t each : record.waived()) {
+    if (each <= static_cast<uint32_t>(ServiceCause::kLast))
+      service.waived.insert(static_cast<ServiceCause>(each));
+  }
   // This release cannot tell when a cause of a later one ends.
   if (record.failure_cause() <= static_cast<uint32_t>(ServiceCause::kLast)) {
     service.failure = static_cast<ServiceCause>(record.failure_cause());
@@ -263,6 +271,7 @@ std::string EncodeWorkload(const Workload& workload, const RunSpec* current) {
   }
   for (const std::string& id : workload.destinations)
     record.add_destinations(id);
+  for (const int slot : workload.vacated_slots) record.add_vacated_slots(slot);
   if (workload.completed_config != Version())
     record.set_completed_config(Nanos(workload.completed_config));
   if (workload.finished_runs > 0)
@@ -322,6 +331,8 @@ absl::StatusOr<RunSpecPtr> DecodeWorkload(const std::string& bytes,
   }
   workload.destinations = {record.destinations().begin(),
                            record.destinations().end()};
+  workload.vacated_slots = {record.vacated_slots().begin(),
+                            record.vacated_slots().end()};
   workload.completed_config = Time(record.completed_config());
   workload.finished_runs = record.finished_runs();
   workload.finished_config = Time(record.finished_config());
@@ -338,6 +349,60 @@ absl::StatusOr<RunSpecPtr> DecodeWorkload(const std::string& bytes,
   }
   if (!record.has_catalog_version()) return RunSpecPtr();
   return FindVersion(&workload, record.catalog_version());
+}
+
+std::string EncodeRevisions(const RevisionTree& tree) {
+  records::Revisions record;
+  for (const auto& [id, revision] : tree.all) {
+    records::Revisions::Revision& out = *record.add_revisions();
+    out.set_id(Nanos(id));
+    out.set_parent(Nanos(revision.parent));
+    out.set_cause(static_cast<uint32_t>(revision.cause));
+    out.set_outcome(static_cast<uint32_t>(revision.outcome));
+    out.set_content(Nanos(revision.content));
+    out.set_definition(Nanos(revision.definition));
+    out.set_replicas(revision.replicas);
+    out.set_ran(revision.ran);
+  }
+  record.set_head(Nanos(tree.head));
+  record.set_is_deleted(tree.is_deleted);
+  record.set_is_returning(tree.is_returning);
+  record.set_latest(Nanos(tree.latest));
+  record.set_instances(tree.instances);
+  for (const auto& [from, revision] : tree.periods) {
+    records::Revisions::Period& out = *record.add_periods();
+    out.set_from(Nanos(from));
+    out.set_revision(Nanos(revision));
+  }
+  return record.SerializeAsString();
+}
+
+absl::StatusOr<RevisionTree> DecodeRevisions(const std::string& bytes) {
+  records::Revisions record;
+  if (!record.ParseFromString(bytes)) return Malformed();
+  RevisionTree tree = {.head = Time(record.head()),
+                       .is_deleted = record.is_deleted(),
+                       .is_returning = record.is_returning(),
+                       .latest = Time(record.latest()),
+                       .instances = record.instances()};
+  for (const records::Revisions::Revision& in : record.revisions()) {
+    if (in.outcome() > static_cast<uint32_t>(Revision::Outcome::kFailed))
+      return Malformed();
+    const bool is_known =
+        in.cause() <= static_cast<uint32_t>(Revision::Cause::kEditInPlace);
+    tree.all[Time(in.id())] = {
+        .parent = Time(in.parent()),
+        .cause = static_cast<Revision::Cause>(is_known ? in.cause() : 0),
+        .outcome = static_cast<Revision::Outcome>(in.outcome()),
+        .content = Time(in.content()),
+        .definition = Time(in.definition()),
+        .replicas = in.replicas(),
+        .ran = in.ran()};
+  }
+  for (const records::Revisions::Period& in : record.periods())
+    tree.periods[Time(in.from())] = Time(in.revision());
+  if (!tree.all.contains(tree.head)) return Malformed();
+  return tree;
 }
 
 std::string EncodeInstance(const Instance& instance) {
@@ -561,6 +626,7 @@ std::string EncodeOutcome(const DeploymentOutcome& outcome) {
     record.set_task_id(outcome.task_id);
     record.set_agent_id(outcome.agent_id);
   }
+  record.mutable_codes()->Add(outcome.codes.begin(), outcome.codes.end());
   return record.SerializeAsString();
 }
 
@@ -571,14 +637,16 @@ absl::StatusOr<DeploymentOutcome> DecodeOutcome(const std::string& bytes) {
       record.result() > static_cast<uint32_t>(Result::kCancelled)) {
     return Malformed();
   }
-  return DeploymentOutcome{.id = record.id(),
-                           .version = Time(record.version()),
-                           .result = static_cast<Result>(record.result()),
-                           .reason = record.reason(),
-                           .rollback_id = record.rollback_id(),
-                           .finished_at = Time(record.finished_at()),
-                           .task_id = record.task_id(),
-                           .agent_id = record.agent_id()};
+  return DeploymentOutcome{
+      .id = record.id(),
+      .version = Time(record.version()),
+      .result = static_cast<Result>(record.result()),
+      .reason = record.reason(),
+      .rollback_id = record.rollback_id(),
+      .finished_at = Time(record.finished_at()),
+      .task_id = record.task_id(),
+      .agent_id = record.agent_id(),
+      .codes = {record.codes().begin(), record.codes().end()}};
 }
 
 }  // namespace quorate::marathon

@@ -25,6 +25,9 @@ std::string EncodeWorkload(const Workload& workload, const RunSpec* current);
 absl::StatusOr<RunSpecPtr> DecodeWorkload(const std::string& bytes,
                                           Workload& workload);
 
+std::string EncodeRevisions(const RevisionTree& tree);
+absl::StatusOr<RevisionTree> DecodeRevisions(const std::string& bytes);
+
 std::string EncodeInstance(const Instance& instance);
 // The definitions of `state` must be loaded.
 absl::StatusOr<Instance> DecodeInstance(std::string id,

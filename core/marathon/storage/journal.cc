@@ -56,6 +56,14 @@ void Journal::Delete(const Workload& workload) {
   for (const auto& [version, spec] : workload.versions) Delete(*spec);
 }
 
+void Journal::Save(const std::string& id, const RevisionTree& tree) {
+  Put(StrCat(keys::kRevisions, id), EncodeRevisions(tree));
+}
+
+void Journal::DeleteRevisions(const std::string& id) {
+  Erase(StrCat(keys::kRevisions, id));
+}
+
 void Journal::Save(const Instance& instance) {
   Put(StrCat(keys::kInstance, instance.id), EncodeInstance(instance));
 }

@@ -36,6 +36,8 @@ class Journal {
   void Save(const Workload& workload, const Catalog& catalog);
   // Deletes the workload's versions too.
   void Delete(const Workload& workload);
+  void Save(const std::string& id, const RevisionTree& tree);
+  void DeleteRevisions(const std::string& id);
   void Save(const Instance& instance);
   void Delete(const Instance& instance);
   void Save(const Reservation& reservation);

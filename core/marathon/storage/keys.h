@@ -23,6 +23,8 @@ inline constexpr absl::string_view kInstance = "instance:";  // Instance id.
 inline constexpr absl::string_view kChange = "change:";      // Version.
 inline constexpr absl::string_view kPlan = "plan:";          // Deployment id.
 inline constexpr absl::string_view kOutcome = "outcome:";    // Deployment id.
+// App or pod id.
+inline constexpr absl::string_view kRevisions = "revisions:";
 // Instance id.
 inline constexpr absl::string_view kReservation = "reservation:";
 inline constexpr absl::string_view kVolumeCopy = "copy:";  // The copy's id.

@@ -51,6 +51,11 @@ class Loader {
     return current.status();
   }
 
+  Status ReadRevisions(const std::string& name, const std::string& bytes) {
+    ASSIGN_OR_RETURN(state_.revisions[name], DecodeRevisions(bytes));
+    return absl::OkStatus();
+  }
+
   Status ReadInstance(const std::string& name, const std::string& bytes) {
     ASSIGN_OR_RETURN(Instance instance, DecodeInstance(name, bytes, state_));
     AgentPtr& shared = agents_[instance.agent->id];
@@ -128,6 +133,7 @@ absl::Status LoadState(const store::State& stored, State& state) {
       {keys::kGroup, &Loader::ReadGroup},
       {keys::kSpec, &Loader::ReadSpec},
       {keys::kWorkload, &Loader::ReadWorkload},
+      {keys::kRevisions, &Loader::ReadRevisions},
       {keys::kInstance, &Loader::ReadInstance},
       {keys::kReservation, &Loader::ReadReservation},
       {keys::kVolumeCopy, &Loader::ReadVolumeCopy},

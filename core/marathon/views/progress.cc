@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/marathon/engine/modes/agent_coverage.h"
 #include "core/marathon/engine/verdict/service_watch.h"
+#include "core/marathon/engine/verdict/summary.h"
 #include "core/marathon/placement/rebalance.h"
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/encoding.h"
@@ -154,25 +155,12 @@ void PutKnownCounts(const Instances& instances, ObjectWriter& out) {
   out.PutIfSet("suspectedTaskIds", silent);
 }
 
-// The instances that run, and still do not work.
-int64_t CountUnsettled(const Engine& engine, const Workload& workload,
-                       const Instances& instances) {
-  const bool is_closed = workload.service_record.unproven &&
-                         workload.deployment_id.empty() &&
-                         !engine.services().FaultOf(workload).empty();
-  return std::ranges::count_if(instances, [&](const Instance* each) {
-    return !each->decommissioned && !each->inactive &&
-           (is_closed || each->healthy() == false ||
-            (each->awaits_readiness &&
-             each->tasks.front().process.restarts > 1));
-  });
-}
-
 void PutVerdictOn(const Engine& engine, const Workload& workload,
                   ObjectWriter& out) {
   std::optional<ServiceVerdict> verdict = engine.services().VerdictOn(workload);
   if (!verdict || workload.Wanted() == 0) return;
   if (workload.deployment_id.empty()) verdict->time_left.reset();
+  verdict->waived = workload.service_record.waived;
   PutVerdict(*verdict, out);
 }
 
@@ -221,22 +209,6 @@ void PutAddresses(const Engine& engine, const Workload& workload,
   out.PutIfSet("answersAt", addresses);
 }
 
-int64_t CountOutdated(const Workload& workload, const RunSpecPtr& spec,
-                      const std::vector<const Instance*>& instances) {
-  // An agent that a deployment has skipped catches up when it is back.
-  if (workload.agents && workload.HasCompleted() &&
-      workload.deployment_id.empty())
-    return 0;
-  // An instance on a silent host no longer counts once it has been replaced.
-  const bool is_whole =
-      workload.instances.Live(Config::kCurrent) >= workload.Wanted();
-  return std::ranges::count_if(instances, [&](const Instance* each) {
-    if (is_whole && each->inactive) return false;
-    return !spec ||
-           each->spec->last_config_change_at != spec->last_config_change_at;
-  });
-}
-
 }  // namespace
 
 void WriteSummary(const Engine& engine, const Workload& workload,
@@ -246,10 +218,11 @@ void WriteSummary(const Engine& engine, const Workload& workload,
   const Warnings own = found == warnings.end() ? Warnings() : found->second;
   const RunSpecPtr spec = engine.state().catalog.FindSpec(workload.id);
   const Instances instances = InstancesOf(engine.state(), workload.id);
+  const ServiceSummary summary = engine.SummaryOf(workload);
 
   out.Put("id", workload.id)
       .Put("status", StatusOf(workload, spec.get(), own, now));
-  out.Put("instances", spec ? workload.Wanted(*spec) : 0);
+  out.Put("instances", summary.wanted);
   if (spec) {
     out.Put("kind", spec->app() ? "app" : "pod").Put("version", spec->version);
     out.Put("hasHealthChecks", HasHealthChecks(*spec));
@@ -258,10 +231,10 @@ void WriteSummary(const Engine& engine, const Workload& workload,
     out.Put("cpus", resources.cpus).Put("mem", resources.mem);
   }
   PutKnownCounts(instances, out);
-  out.Put("outdated", CountOutdated(workload, spec, instances));
+  out.Put("outdated", summary.outdated.all);
   out.PutIfSet("deploymentId", workload.deployment_id);
   if (spec && PoliciesOf(*spec).has_time_to_settle) {
-    out.Put("unsettled", CountUnsettled(engine, workload, instances));
+    out.Put("unsettled", summary.unsettled);
   }
   PutVerdictOn(engine, workload, out);
   if (workload.queue) out.Put("queueCause", QueueCauseOf(workload, own, now));
@@ -321,6 +294,10 @@ void PutVerdict(const ServiceVerdict& verdict, ObjectWriter& out) {
   item.Put("state", CodeOf(verdict.state));
   item.PutIfSet("cause", std::string(CodeOf(verdict.cause)));
   if (verdict.port != 0) item.Put("port", verdict.port);
+  std::vector<std::string> waived;
+  for (const ServiceCause each : verdict.waived)
+    waived.emplace_back(CodeOf(each));
+  item.PutIfSet("waived", waived);
   if (verdict.time_left)
     item.Put(
         "secondsLeft",
@@ -331,7 +308,7 @@ void WriteOutcome(const DeploymentOutcome& outcome, ObjectWriter& out) {
   out.Put("id", outcome.id).Put("version", outcome.version);
   out.Put("state", NameOf(outcome.result, kResultNames));
   out.Put("finishedAt", outcome.finished_at);
-  out.PutIfSet("reason", outcome.reason);
+  out.PutIfSet("reason", outcome.reason).PutIfSet("codes", outcome.codes);
   out.PutIfSet("rollbackId", outcome.rollback_id);
   out.PutIfSet("taskId", outcome.task_id).PutIfSet("agentId", outcome.agent_id);
 }

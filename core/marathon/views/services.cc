@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -13,6 +14,7 @@
 #include "core/base/mutation.h"
 #include "core/discovery/service.h"
 #include "core/marathon/catalog/claims.h"
+#include "core/marathon/engine/verdict/handovers.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/names.h"
 #include "core/marathon/spec/policy.h"
@@ -321,11 +323,21 @@ void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
   }
   PutServicePorts(app, instances, is_served, out);
   if (PoliciesOf(app).gets_every_client) out.Put("getsEveryClient", true);
-  if (const Workload* workload = state.FindWorkload(app.id);
-      workload != nullptr && !workload->deployment_id.empty() &&
-      PoliciesOf(app).must_answer)
+  const Workload& workload = *state.FindWorkload(app.id);
+  if (!workload.deployment_id.empty() && PoliciesOf(app).must_answer)
     out.Put("deploying", app.version);
-  const std::vector<RoutedVersion> versions = RoutedVersions(app, instances);
+  // While another service is to get a route, each instance also stands for the
+  // definition that has it.
+  std::deque<Instance> doubles;
+  Instances routed = instances;
+  if (const RunSpecPtr kept = DefinitionWithKeptRoutes(state, workload)) {
+    for (const Instance* each : instances) {
+      if (each->spec->version == kept->version) continue;
+      doubles.emplace_back(*each).spec = kept;
+      routed.push_back(&doubles.back());
+    }
+  }
+  const std::vector<RoutedVersion> versions = RoutedVersions(app, routed);
   if (versions.size() < 2 || Mutated(NamedBug("marathon.newest_routes_only")))
     return;
   out.PutEach("versions", versions,

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/auth/strict_json.h"
+#include "core/client/causes.h"
 #include "core/json/copy.h"
 #include "core/problems/remedies.h"
 #include "core/rights/accounts/account_view.h"
@@ -29,9 +30,11 @@ absl::Status CheckExistence(absl::string_view noun, const std::string& name,
                             bool exists, bool creates) {
   if (exists != creates) return absl::OkStatus();
   if (exists) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("The ", noun, " ", QuotedText(name),
-                     " exists; change it with `mesos ", noun, " set`"));
+    return client::Because(
+        client::kExistsCode,
+        absl::FailedPreconditionError(
+            absl::StrCat("The ", noun, " ", QuotedText(name),
+                         " exists; change it with `mesos ", noun, " set`")));
   }
   return absl::NotFoundError(absl::StrCat("There is no ", noun, " ",
                                           QuotedText(name), "; `mesos ", noun,

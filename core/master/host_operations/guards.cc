@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/client/tasks.h"
 
 namespace quorate::master {
@@ -85,9 +86,11 @@ absl::Status CheckAgents(const Context& context,
                        "wait a minute if the host has only just failed"));
     }
     if (context.cluster.FindAgent(id)->unavailability) {
-      return absl::FailedPreconditionError(
-          "the agent is part of a maintenance schedule; take its machine out "
-          "of the schedule before draining it");
+      return client::Because(
+          client::kInUseCode,
+          absl::FailedPreconditionError("the agent is part of a maintenance "
+                                        "schedule; take its machine out "
+                                        "of the schedule before draining it"));
     }
   }
   if (!connected.empty() || operation.agent_ids().empty())
@@ -99,10 +102,12 @@ absl::Status CheckAgents(const Context& context,
       phase == AgentPhase::kDrained || phase == AgentPhase::kGone) {
     return absl::OkStatus();
   }
-  return absl::FailedPreconditionError(absl::StrCat(
-      "the agent of ", operation.subject(),
-      " is not connected, and may still run tasks; start it, or add ",
-      request.has_host() ? "--dead" : "--now", " to give them up"));
+  return client::Because(
+      client::kSilentHostCode,
+      absl::FailedPreconditionError(absl::StrCat(
+          "the agent of ", operation.subject(),
+          " is not connected, and may still run tasks; start it, or add ",
+          request.has_host() ? "--dead" : "--now", " to give them up")));
 }
 
 absl::Status CheckPermitted(const wire::EvacuationReport& report) {
@@ -128,17 +133,21 @@ absl::Status CheckNoVolumes(const Context& context,
                    (operation.request().sees_all() ? id : "of a framework"));
   }
   if (left.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      operation.subject(), " still has the ", std::ranges::min(left),
-      left.size() > 1 ? absl::StrCat(" and ", left.size() - 1, " more") : "",
-      operation.steps(0) == HostOperation::CHECK ? ", so nothing was changed"
-                                                 : ", so it was not retired",
-      "; see 'mesos volume list'. ",
-      ConnectedAgents(context, operation).empty()
-          ? "Restore them elsewhere first"
-          : "--move_volumes moves them",
-      ". --leave_volumes "
-      "retires it anyway, and its apps stay down"));
+  return client::Because(
+      client::kLosesDataCode,
+      absl::FailedPreconditionError(absl::StrCat(
+          operation.subject(), " still has the ", std::ranges::min(left),
+          left.size() > 1 ? absl::StrCat(" and ", left.size() - 1, " more")
+                          : "",
+          operation.steps(0) == HostOperation::CHECK
+              ? ", so nothing was changed"
+              : ", so it was not retired",
+          "; see 'mesos volume list'. ",
+          ConnectedAgents(context, operation).empty()
+              ? "Restore them elsewhere first"
+              : "--move_volumes moves them",
+          ". --leave_volumes "
+          "retires it anyway, and its apps stay down")));
 }
 
 void PlanSteps(const Context& context, HostOperation& operation) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/master/host_operations/guards.h"
 #include "core/master/state/events.h"
 #include "core/text/text.h"
@@ -111,17 +112,21 @@ void HostOperations::Add(HostOperation operation, Done done) {
 void HostOperations::Cancel(uint64_t number, Done done) {
   const auto found = store_.latest().find(number);
   if (found == store_.latest().end())
-    return done(absl::FailedPreconditionError("The operation has ended"));
+    return done(client::Because(
+        client::kTooLateCode,
+        absl::FailedPreconditionError("The operation has ended")));
   const HostOperation& operation = found->second;
   if (IsCancellable(operation)) {
     Undo(store_.Edit(number), "it was cancelled");
   } else if (operation.state() != HostOperation::CANCELLING &&
              operation.state() != HostOperation::CANCELLED) {
-    return done(absl::FailedPreconditionError(absl::StrCat(
-        IdOf(operation),
-        HasEnded(operation)
-            ? " has ended"
-            : " has begun to retire the host, which cannot be undone")));
+    return done(client::Because(
+        client::kTooLateCode,
+        absl::FailedPreconditionError(absl::StrCat(
+            IdOf(operation),
+            HasEnded(operation)
+                ? " has ended"
+                : " has begun to retire the host, which cannot be undone"))));
   }
   Answer(number, std::move(done));
 }
@@ -187,6 +192,7 @@ void HostOperations::Advance(const HostOperation& operation) {
     next.clear_deactivated();
     return Undo(next, status.message());
   }
+  for (const std::string& code : client::CausesOf(status)) next.add_codes(code);
   if (!status.ok()) return End(next, StateAfter(status), status.message());
   if (next.steps(0) == HostOperation::CHECK) Supersede(next);
   next.mutable_steps()->erase(next.steps().begin());

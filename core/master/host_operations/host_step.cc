@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/client/operations.h"
 #include "core/hosts/endpoints.h"
 #include "core/master/host_operations/guards.h"
@@ -97,8 +98,10 @@ absl::StatusOr<bool> HostStep::Advance() {
     // It may be back under a new id, with new tasks.
     if (phase == AgentPhase::kUnknown &&
         Remains(operation_, HostOperation::AWAIT_EMPTY))
-      return absl::NotFoundError(
-          "the agent has unregistered; see 'mesos agents'");
+      return client::Because(
+          client::kSilentHostCode,
+          absl::NotFoundError(
+              "the agent has unregistered; see 'mesos agents'"));
   }
   Result result = (this->*DefinitionOf(operation_.steps(0)).run)();
   waiting_.resize(std::min<size_t>(waiting_.size(), wire::kMaxEvacuationLines));
@@ -152,8 +155,10 @@ HostStep::Result HostStep::Check() {
     RememberApps(id, report);
   }
   if (request().move_volumes() && asked.empty()) {
-    return absl::FailedPreconditionError(
-        "only Marathon moves volumes, and none is registered");
+    return client::Because(
+        client::kUnavailableCode,
+        absl::FailedPreconditionError(
+            "only Marathon moves volumes, and none is registered"));
   }
   if (guards_volumes && !request().move_volumes())
     RETURN_IF_ERROR(CheckNoVolumes(context_, operation_, *reports));
@@ -183,13 +188,15 @@ absl::Status HostStep::ExcuseAbsent(const std::set<std::string>& asked,
   for (const std::string& id : asked) {
     if (reports.by_framework.contains(id)) continue;
     if (required || context_.cluster.FindFramework(id)->connected()) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          reports.silent,
-          " does not answer, so nothing was changed; start it, or ",
-          movers.empty()
-              ? "add --leave_volumes to go on without knowing the host's "
-                "volumes"
-              : "kill the agent's services with 'mesos drain --now'"));
+      return client::Because(
+          client::kUnavailableCode,
+          absl::FailedPreconditionError(absl::StrCat(
+              reports.silent,
+              " does not answer, so nothing was changed; start it, or ",
+              movers.empty()
+                  ? "add --leave_volumes to go on without knowing the host's "
+                    "volumes"
+                  : "kill the agent's services with 'mesos drain --now'")));
     }
     operation_.add_absent_marathons(id);
   }
@@ -404,7 +411,9 @@ HostStep::Result HostStep::Direct(MarathonPoll::Action action,
                absl::StrContains(note, client::kLeftDown));
     }
     RememberApps(id, report);
-    if (report.has_error()) return absl::AbortedError(report.error());
+    if (report.has_error())
+      return client::Because({report.codes().begin(), report.codes().end()},
+                             absl::AbortedError(report.error()));
     for (const std::string& line : report.waiting())
       waiting_.push_back(line.substr(0, kMaxLineBytes));
   }

@@ -157,6 +157,7 @@ client::Operation ViewOf(const HostOperations& operations,
     view.left_down.assign(operation.left_down().begin(),
                           operation.left_down().end());
     view.error = operation.error();
+    view.codes.assign(operation.codes().begin(), operation.codes().end());
   }
   return view;
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/master/maintenance/machines.h"
 #include "core/master/state/events.h"
 
@@ -56,10 +57,12 @@ void Drains::Drain(const std::string& id, const mesos::v1::DrainConfig& config,
   if (!known.ok()) return done(known);
   const Agent* agent = context_.cluster.FindAgent(id);
   if (agent != nullptr && agent->unavailability) {
-    return done(absl::InvalidArgumentError(absl::StrCat(
-        "Agent ", id,
-        " is part of a maintenance schedule; take its machine out of the "
-        "schedule before draining it")));
+    return done(client::Because(
+        client::kInUseCode,
+        absl::InvalidArgumentError(absl::StrCat(
+            "Agent ", id,
+            " is part of a maintenance schedule; take its machine out of the "
+            "schedule before draining it"))));
   }
   registry::Operation operation;
   auto& deactivate = *operation.mutable_deactivate_agent();
@@ -91,12 +94,16 @@ void Drains::Reactivate(const std::string& id, OnDone done) {
   const auto& deactivations = context_.registry->state().deactivations();
   const auto entry = deactivations.find(id);
   if (entry == deactivations.end()) {
-    return done(absl::InvalidArgumentError("Agent is not deactivated"));
+    return done(client::Because(
+        client::kNotFoundCode,
+        absl::InvalidArgumentError("Agent is not deactivated")));
   }
   if (entry->second.drain_info().state() == mesos::v1::DRAINING) {
-    return done(absl::InvalidArgumentError(
-        "Agent is still in the DRAINING state; reactivate it once it is "
-        "DRAINED"));
+    return done(client::Because(
+        client::kDrainingCode,
+        absl::InvalidArgumentError(
+            "Agent is still in the DRAINING state; reactivate it once it is "
+            "DRAINED")));
   }
   registry::Operation operation;
   operation.mutable_reactivate_agent()->mutable_id()->set_value(id);

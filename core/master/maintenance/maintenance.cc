@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/json.h"
 #include "core/auth/view_filter.h"
+#include "core/client/codes.h"
 #include "core/master/http/calls.h"
 #include "core/master/maintenance/drain_report.h"
 #include "core/master/maintenance/drains.h"
@@ -85,8 +86,10 @@ http::Response ReportDrains(const Context& context, const Request& request,
           ? std::string()
           : ResolveAgent(context.registry->state(), agent->second);
   if (!id.ok()) {
-    return http::Response::Text(absl::IsNotFound(id.status()) ? 404 : 400,
-                                id.status().message());
+    auto refusal = http::Response::Text(
+        absl::IsNotFound(id.status()) ? 404 : 400, id.status().message());
+    client::SendCodes(id.status(), refusal);
+    return refusal;
   }
   std::string body;
   json::JsonWriter writer(&body);

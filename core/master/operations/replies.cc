@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/client/codes.h"
 #include "core/master/operations/classic_calls.h"
 
 namespace quorate::master {
@@ -17,7 +18,9 @@ std::function<void(const absl::Status&)> ReplyWithOutcome(
     if (absl::IsInvalidArgument(outcome) || absl::IsAlreadyExists(outcome)) {
       status = 400;
     }
-    shared->Send(http::Response::Text(status, outcome.message()));
+    auto refusal = http::Response::Text(status, outcome.message());
+    client::SendCodes(outcome, refusal);
+    shared->Send(std::move(refusal));
   };
 }
 

@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/backup/trial.h"
+#include "core/client/causes.h"
 #include "core/master/changes/change_log.h"
 #include "core/master/secrets/keyring.h"
 #include "core/master/state/events.h"
@@ -200,9 +201,12 @@ void Webhooks::SendTest(const std::string& format, const std::string& url,
         const std::unique_ptr<io::Job> ended = std::move(test_);
         done(sent.ok()
                  ? sent
-                 : absl::FailedPreconditionError(absl::StrCat(
-                       "The test message has failed: ", sent.message(),
-                       "; check the URL, and that the masters can reach it")));
+                 : client::Because(
+                       client::kUnavailableCode,
+                       absl::FailedPreconditionError(absl::StrCat(
+                           "The test message has failed: ", sent.message(),
+                           "; check the URL, and that the masters can reach "
+                           "it"))));
       });
 }
 

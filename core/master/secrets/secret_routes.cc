@@ -13,6 +13,7 @@
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
 #include "core/auth/security.h"
+#include "core/client/causes.h"
 #include "core/json/writer.h"
 #include "core/master/auth/protected_changes.h"
 #include "core/master/secrets/deleted.h"
@@ -255,17 +256,20 @@ void SecretRoutes::Delete(const Request& request, Responder responder) {
   find_users(name, [this, name, request,
                     shared](const problems::SecretSearch& search) {
     if (search.users.empty() && !search.silent.empty()) {
-      return shared->Send(Response::Text(
-          409, absl::StrCat(name, " may be in use, because ",
-                            absl::StrJoin(search.silent, " or "),
-                            " does not answer; try again, or add --force")));
+      return shared->Send(ErrorResponse(client::Because(
+          client::kUnavailableCode,
+          absl::FailedPreconditionError(
+              absl::StrCat(name, " may be in use, because ",
+                           absl::StrJoin(search.silent, " or "),
+                           " does not answer; try again, or add --force")))));
     }
     if (search.users.empty()) return DeleteNow(request, std::move(*shared));
-    shared->Send(Response::Text(
-        409,
-        absl::StrCat(name, " is used by ", absl::StrJoin(search.users, ", "),
-                     ", whose next start would fail; remove it from there "
-                     "first, or add --force")));
+    shared->Send(ErrorResponse(client::Because(
+        client::kInUseCode,
+        absl::FailedPreconditionError(absl::StrCat(
+            name, " is used by ", absl::StrJoin(search.users, ", "),
+            ", whose next start would fail; remove it from there "
+            "first, or add --force")))));
   });
 }
 
@@ -364,10 +368,11 @@ void SecretRoutes::Restore(const Request& request, Responder responder) {
   const auto wanted = request.query.find("version");
   const bool is_latest = wanted == request.query.end();
   if (is_latest && (secrets.contains(name) || IsPending(name))) {
-    return responder.Send(Response::Text(
-        409,
-        "This secret has a value, which a restore would overwrite; add a "
-        "version from `mesos secret list --deleted`"));
+    return responder.Send(ErrorResponse(client::Because(
+        client::kExistsCode,
+        absl::FailedPreconditionError(
+            "This secret has a value, which a restore would overwrite; add a "
+            "version from `mesos secret list --deleted`"))));
   }
   auto chosen = secrets.end();
   for (const auto& [version, kept] : KeptValuesOf(name)) {

@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/modes.h"
@@ -121,10 +122,12 @@ absl::Status Canaries::Promote(Workload& workload, bool force) {
     return absl::OkStatus();
   if (!force &&
       !(workload.AwaitsPromotion() && AreCanariesAvailable(workload))) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "The canaries of ", workload.id, " are not all available (",
-        WaitReason(context_.state, workload, context_.clock.Now()),
-        "); wait for them, or force the promotion"));
+    return client::Because(
+        client::kNotRunningCode,
+        absl::FailedPreconditionError(absl::StrCat(
+            "The canaries of ", workload.id, " are not all available (",
+            WaitReason(context_.state, workload, context_.clock.Now()),
+            "); wait for them, or force the promotion")));
   }
   Enter(workload, Canary::Phase::kPromoted);
   return absl::OkStatus();

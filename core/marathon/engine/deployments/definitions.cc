@@ -75,11 +75,26 @@ void RecordChange(Context& context, const ChangePtr& change, size_t size) {
   }
 }
 
+// Those of the head and of the next targets of rollbacks, `count` in all.
+std::set<Version> DefinitionsOfRevisions(const State& state,
+                                         const std::string& id, size_t count) {
+  if (!state.revisions.contains(id)) return {};
+  const RevisionTree& tree = state.revisions.at(id);
+  std::set<Version> versions = {tree.current().definition};
+  for (const RevisionId each : RollbackTargetsOf(tree)) {
+    if (versions.size() < count) versions.insert(tree.all.at(each).definition);
+  }
+  return versions;
+}
+
 void DropOldVersions(Context& context, Workload& workload, bool is_full) {
   size_t kept = context.options.max_versions;
   if (is_full) kept = std::min(kept, VersionsInSameRoom(workload));
   if (workload.versions.size() <= kept) return;
-  std::set<Version> in_use;
+  // Scaling makes versions too, which must not displace the revisions.
+  constexpr size_t kKeptRevisions = 10;
+  std::set<Version> in_use = DefinitionsOfRevisions(
+      context.state, workload.id, is_full ? 2 : std::min(kept, kKeptRevisions));
   if (workload.active) in_use.insert(workload.active->version);
   for (const auto& [id, instance] : workload.instances.all()) {
     in_use.insert(instance.spec->version);
@@ -119,6 +134,7 @@ void ApplyChange(Context& context, const ChangePtr& change) {
   if (change->specs.empty() && change->groups.empty()) return;
   State& state = context.state;
   state.catalog.Apply(*change);
+  context.on_change(*change);
   const std::set<std::string> full = IdsWithFullHistory(context);
   size_t size = 0;
   for (const auto& [id, group] : change->groups) {

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
+#include "core/client/causes.h"
 #include "core/marathon/engine/deployments/definitions.h"
 #include "core/marathon/engine/deployments/first_starts.h"
 #include "core/marathon/engine/deployments/migrations.h"
@@ -370,11 +371,12 @@ void Deployer::OnExpired(Workload& workload, const ServiceVerdict& verdict) {
   const bool rolls_back = RollsBack(spec) && plan.rollback_of.empty();
   if (verdict.text.empty()) {
     BlameLastFailure(workload);
-    return Fail(std::string(plan.id),
-                absl::StrCat(workload.id, " has not settled in time (",
-                             kDeployDeadlineLabel, "): ",
-                             WaitReason(state, workload, context_.clock.Now())),
-                rolls_back);
+    return Fail(
+        std::string(plan.id), {client::kUnfinishedCode, "app=" + workload.id},
+        absl::StrCat(workload.id, " has not settled in time (",
+                     kDeployDeadlineLabel,
+                     "): ", WaitReason(state, workload, context_.clock.Now())),
+        rolls_back);
   }
   if (const Instance* culprit = state.FindByTask(verdict.task_id))
     workload.culprit = {.task_id = verdict.task_id,
@@ -383,7 +385,16 @@ void Deployer::OnExpired(Workload& workload, const ServiceVerdict& verdict) {
       absl::StrCat(workload.id, ": ", verdict.text,
                    verdict.remedy.empty() ? "" : "; ", verdict.remedy);
   const std::string against = ReasonAgainstRollback(state, workload, verdict);
-  if (against.empty()) return Fail(std::string(plan.id), reason, rolls_back);
+  const bool lacks_balancer =
+      verdict.cause == ServiceCause::kBalancersSilent ||
+      verdict.cause == ServiceCause::kBalancersLoading ||
+      verdict.cause == ServiceCause::kBalancersProbing;
+  const client::Causes codes = {
+      lacks_balancer ? client::kUnconfirmedCode : client::kInstanceFailedCode,
+      "app=" + workload.id};
+  if (against.empty())
+    return Fail(std::string(plan.id), codes, reason, rolls_back);
+  progress_.at(plan.id).codes = codes;
   // Fail would still roll back if a migration is pending.
   ++counters_.failed;
   Abandon(std::string(plan.id), Result::kFailed,
@@ -507,12 +518,16 @@ void Deployer::OnEvaluated(Workload& workload) {
       context_.state.deployments.at(workload.deployment_id);
   const DeploymentPlanPtr plan = deployment.plan;
   if (!workload.rejection.empty()) {
-    return Fail(plan->id, absl::StrCat(workload.id, ": ", workload.rejection),
+    return Fail(plan->id,
+                {workload.rejection_code.empty() ? client::kInstanceFailedCode
+                                                 : workload.rejection_code,
+                 "app=" + workload.id},
+                absl::StrCat(workload.id, ": ", workload.rejection),
                 RollsBack(*workload.active));
   }
   if (const DeploymentOutcome* failed = FailedAwaited(context_.state, *plan)) {
     return Fail(
-        plan->id,
+        plan->id, {client::kSupersededCode},
         absl::StrCat("deployment ", failed->id,
                      ", which took over one of its steps, did not succeed"),
         /*roll_back=*/true);
@@ -532,7 +547,7 @@ void Deployer::OnEvaluated(Workload& workload) {
         workload.verifying || policy.deadline_seconds ||
         policy.on_failure != UpgradePolicy::OnFailure::kUnspecified;
     BlameLastFailure(workload);
-    return Fail(plan->id,
+    return Fail(plan->id, {client::kInstanceFailedCode, "app=" + workload.id},
                 absl::StrCat(workload.id, ": ", workload.last_failure->message),
                 asked && RollsBack(spec) && plan->rollback_of.empty());
   }
@@ -561,7 +576,8 @@ void Deployer::OnDeadline(const std::string& id, const RunSpec& spec) {
       kDeployDeadlineLabel,
       "): ", WaitReason(context_.state, workload, context_.clock.Now()));
   if (!IsUnfinishedOneShot(workload)) BlameLastFailure(workload);
-  Fail(std::string(id), reason, RollsBack(spec));
+  Fail(std::string(id), {client::kUnfinishedCode, "app=" + spec.id}, reason,
+       RollsBack(spec));
 }
 
 void Deployer::FailFirstDeployment(const std::string& id, std::string reason) {
@@ -580,8 +596,9 @@ void Deployer::FailFirstDeployment(const std::string& id, std::string reason) {
   End(id, Result::kFailed, reason);
 }
 
-void Deployer::Fail(const std::string& id, const std::string& reason,
-                    bool roll_back) {
+void Deployer::Fail(const std::string& id, std::vector<std::string> codes,
+                    const std::string& reason, bool roll_back) {
+  progress_.at(id).codes = std::move(codes);
   ++counters_.failed;
   if (!roll_back && PendingMigrationsOf(context_.state,
                                         *context_.state.deployments.at(id).plan)
@@ -696,7 +713,7 @@ void Deployer::End(const std::string& id, Result result,
     if (workload.deployment_id != plan->id) continue;  // A remainder has it.
     workload.deployment_id.clear();
     workload.deploying = workload.replacing = workload.verifying = false;
-    workload.rejection.clear();
+    workload.rejection = workload.rejection_code = "";
     workload.culprit.reset();
     canaries_.End(workload);
     context_.Touch(workload);
@@ -711,14 +728,18 @@ void Deployer::End(const std::string& id, Result result,
     context_.Emit(
         {.type = Type::kDeploymentFailed, .plan = plan, .text = reason});
   }
-  state.outcomes.push_back({.id = plan->id,
-                            .version = plan->change->version,
-                            .result = result,
-                            .reason = reason,
-                            .rollback_id = rollback_id,
-                            .finished_at = context_.clock.WallNow(),
-                            .task_id = culprit.task_id,
-                            .agent_id = culprit.agent_id});
+  state.outcomes.push_back(
+      {.id = plan->id,
+       .version = plan->change->version,
+       .result = result,
+       .reason = reason,
+       .rollback_id = rollback_id,
+       .finished_at = context_.clock.WallNow(),
+       .task_id = culprit.task_id,
+       .agent_id = culprit.agent_id,
+       .codes = result == Result::kCancelled
+                    ? client::Causes{client::kCancelledCode}
+                    : progress_[plan->id].codes});
   context_.journal.Save(state.outcomes.back());
   if (on_end_) on_end_(*plan, result);
   while (state.outcomes.size() > State::kMaxOutcomes) {

@@ -92,6 +92,7 @@ class Deployer {
     // Set while the next step waits for the name servers.
     std::optional<NameServers::Barrier> barrier;
     io::Timer barrier_timer;
+    std::vector<std::string> codes;  // Why it fails.
   };
 
   // Applies `change` to the catalog and carries out `draft`, whose steps it
@@ -126,7 +127,8 @@ class Deployer {
   // Reverts the definitions that wait for a migration of the deployment `id`,
   // and returns a remark on that, which may be empty.
   std::string WithdrawWaiting(const std::string& id);
-  void Fail(const std::string& id, const std::string& reason, bool roll_back);
+  void Fail(const std::string& id, std::vector<std::string> codes,
+            const std::string& reason, bool roll_back);
   absl::StatusOr<Submitted> Reverse(const std::string& id, Result result,
                                     const std::string& reason);
   // Unlocks the workloads and records the outcome.

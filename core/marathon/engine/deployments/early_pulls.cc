@@ -9,6 +9,7 @@
 #include "absl/strings/strip.h"
 #include "core/base/mutation.h"
 #include "core/base/outside_call.h"
+#include "core/client/causes.h"
 #include "core/marathon/engine/placement/homes.h"
 #include "core/marathon/engine/placement/launch_queue.h"
 #include "core/marathon/engine/private_messages.h"
@@ -273,9 +274,10 @@ bool EarlyPulls::MustWait(Workload& workload, const Upgrade& upgrade,
                               pull.used_own_logins) ||
           (can_move && any_is(Pull::Phase::kPulled)))
         return false;
-      if (workload.verifying && !any_is(Pull::Phase::kPulling))
-        workload.rejection =
-            absl::StrCat("on ", victim.agent->name(), ": ", pull.message);
+      if (!workload.verifying || any_is(Pull::Phase::kPulling)) break;
+      workload.rejection =
+          absl::StrCat("on ", victim.agent->name(), ": ", pull.message);
+      workload.rejection_code = client::kNoImageCode;
       break;
     case Pull::Phase::kPulling:
       break;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/engine/verdict/handovers.h"
 #include "core/marathon/engine/verdict/service_watch.h"
 #include "core/marathon/spec/networking.h"
 #include "core/marathon/state/ports.h"
@@ -69,7 +70,10 @@ BalancerObservation::State ResultOfProbes(
   }
   if (results.contains(true)) return kConnected;
   if (results.contains(false)) return kCannotConnect;
-  return knows_instance && results.empty() ? kLoaded : kProbing;
+  if (knows_instance) return results.empty() ? kLoaded : kProbing;
+  size_t count = 0;
+  for (const auto& [app, servers] : report.probes) count += servers.size();
+  return count < RouteWatch::kMaxProbes ? kProbing : kUnable;
 }
 
 }  // namespace
@@ -81,11 +85,11 @@ std::vector<BalancerObservation> RouteWatch::Observe(
   const RoutedAddresses addresses = RoutedAddressesOf(workload);
   // While the instances differ in their routes, no version is listed as loaded.
   const bool is_mixed =
-      std::ranges::any_of(workload.instances.all(), [&](const auto& each) {
-        return !workload.instances.IsCurrent(each.second);
-      });
-  const bool lacks_primary = RoutesToPrimary(workload.instances) &&
-                             PrimaryOf(workload.instances) == nullptr;
+      std::ranges::any_of(workload.instances.all(),
+                          [&](const auto& each) {
+                            return !workload.instances.IsCurrent(each.second);
+                          }) ||
+      DefinitionWithKeptRoutes(context_.state, workload);
   std::vector<BalancerObservation> all;
   for (const auto& [name, silence] :
        list_balancers_ ? list_balancers_() : Silences()) {
@@ -96,7 +100,7 @@ std::vector<BalancerObservation> RouteWatch::Observe(
     // be serving.
     const auto known = balancers_.find(name);
     if (known == balancers_.end() || !known->second.report.lists_loaded) {
-      seen.state = known == balancers_.end() ? kLoaded : kConnected;
+      seen.state = kUnable;
       continue;
     }
     const BalancerReport& report = known->second.report;
@@ -111,9 +115,6 @@ std::vector<BalancerObservation> RouteWatch::Observe(
       seen.refusal = report.faults.at(id);
     if (!is_fresh && (seen.state == kProbing || seen.state == kCannotConnect))
       seen.state = kSilent;
-    // The first connection can only be tried after the replicas' election.
-    if (seen.state == kLoaded && lacks_primary && report.probes.contains(id))
-      seen.state = kProbing;
   }
   return all;
 }

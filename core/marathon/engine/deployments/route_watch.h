@@ -20,6 +20,9 @@ namespace quorate::marathon {
 
 class RouteWatch {
  public:
+  // A load balancer tries at most this many servers at a time.
+  static constexpr size_t kMaxProbes = 1000;
+
   // The part of a load balancer's report that concerns deployments.
   struct BalancerReport {
     // The versions that its HAProxy has loaded, by the ids of the apps that are

@@ -316,6 +316,7 @@ bool ReportMove(const AgentTable& agents, const records::Transfer& move,
   if (move.state() == move.SUCCEEDED) return true;
   report.set_error(absl::StrCat("the move of ", name, " failed while ",
                                 move.step(), ": ", move.error()));
+  *report.mutable_codes() = move.codes();
   return false;
 }
 

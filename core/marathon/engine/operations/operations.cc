@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/client/causes.h"
 #include "core/marathon/engine/agents/agent_watch.h"
 #include "core/marathon/engine/agents/maintenance.h"
 #include "core/marathon/engine/wait_reason.h"
@@ -39,7 +40,8 @@ absl::StatusOr<bool> AwaitDeployment(const State& state,
   if (outcome->result == Result::kSucceeded) return true;
   return outcome->result == Result::kCancelled
              ? absl::CancelledError(outcome->reason)
-             : absl::AbortedError(outcome->reason);
+             : client::Because(outcome->codes,
+                               absl::AbortedError(outcome->reason));
 }
 
 std::string IdOf(const records::Operation& record) {
@@ -145,7 +147,8 @@ client::Operation StoredOperations::ViewOf(const Record& record) const {
       .error = record.error(),
       .started = FormatTimestamp(io::WallTime() +
                                  std::chrono::seconds(record.started_at())),
-      .cancellable = record.state() == Record::RUNNING};
+      .cancellable = record.state() == Record::RUNNING,
+      .codes = {record.codes().begin(), record.codes().end()}};
 }
 
 std::vector<std::string> StoredOperations::WaitingOf(
@@ -192,6 +195,8 @@ void StoredOperations::End(Record& record, const absl::Status& status) {
                    : absl::IsCancelled(status) ? Record::CANCELLED
                                                : Record::FAILED);
   record.set_error(std::string(status.message()));
+  for (const std::string& code : client::CausesOf(status))
+    record.add_codes(code);
   record.set_ended_at(UnixSeconds(context_.clock));
   record.clear_workloads();
   record.clear_instances();
@@ -247,8 +252,10 @@ absl::StatusOr<bool> StoredOperations::CheckSpread(const Record& record) {
                               : rest.obstacle));
   }
   if (lines.empty()) return true;
-  return absl::AbortedError("not every spread is even. " +
-                            absl::StrJoin(lines, ". "));
+  return client::Because(
+      client::Causes{client::kNoRoomCode, client::kNotRunningCode},
+      absl::AbortedError("not every spread is even. " +
+                         absl::StrJoin(lines, ". ")));
 }
 
 void StoredOperations::ForgetOldest() {

@@ -51,14 +51,16 @@ void RememberHomes(Context& context, Workload& workload,
   const std::vector<const Instance*> returning = InstancesToSucceed(workload);
   std::ranges::stable_sort(victims, {}, &Instance::slot);
   for (const Instance* victim : victims) {
-    if (std::ranges::count(returning, victim) > 0)
-      AddDestination(context, workload, victim->agent->id);
+    if (std::ranges::count(returning, victim) == 0) continue;
+    if (workload.destinations.empty()) workload.vacated_slots.clear();
+    workload.vacated_slots.insert(victim->slot);
+    AddDestination(context, workload, victim->agent->id);
   }
 }
 
 std::vector<std::string> PreferredAgents(const Workload& workload) {
   if (!ReturnsHome(workload)) return workload.destinations;
-  // A new instance gets the lowest free slot.
+  // A new instance gets the lowest vacated slot.
   if (!workload.destinations.empty()) return {workload.destinations.front()};
   std::vector<std::string> homes;
   if (!workload.replacing) return homes;

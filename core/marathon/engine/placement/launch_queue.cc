@@ -50,14 +50,15 @@ void LaunchQueue::TouchAfter(const Workload& workload, io::Duration delay) {
 }
 
 void LaunchQueue::ForgetUnusedDestinations(Workload& workload) {
-  if (workload.destinations.empty() || workload.queue ||
-      ReturnsHome(workload) ||
+  if ((workload.destinations.empty() && workload.vacated_slots.empty()) ||
+      workload.queue || ReturnsHome(workload) ||
       std::ranges::any_of(workload.instances.all(), [](const auto& entry) {
         return entry.second.move_requested;
       })) {
     return;
   }
   workload.destinations.clear();
+  workload.vacated_slots.clear();
   context_.journal.Save(workload, context_.state.catalog);
 }
 

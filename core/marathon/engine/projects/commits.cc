@@ -24,6 +24,9 @@ constexpr io::Duration kTimeForLogOfSuccess = std::chrono::seconds(5);
 constexpr io::Duration kTimeForLogOfFailure = std::chrono::minutes(1);
 // A deployment that takes longer no longer keeps newer commits waiting.
 constexpr io::Duration kMaxBusyTime = std::chrono::hours(1);
+// A head that is found later may be younger than the rollback.
+constexpr io::Duration kTimeToFindHead = std::chrono::seconds(5);
+constexpr char kOverruled[] = "a user's command has overruled it";
 
 void SetOutcome(const absl::Status& outcome, records::Source& source) {
   source.set_state(outcome.ok() ? source.DEPLOYED : source.FAILED);
@@ -31,6 +34,16 @@ void SetOutcome(const absl::Status& outcome, records::Source& source) {
   progress.set_error(std::string(outcome.message()));
   progress.set_is_cancelled(absl::IsCancelled(outcome));
   if (outcome.ok() || progress.is_cancelled()) progress.clear_failed_builds();
+}
+
+// Makes `commit` the source's, as one that will not be deployed.
+void Skip(const std::string& commit, records::Source& source) {
+  source.set_commit(commit);
+  source.clear_log();
+  const bool is_paused = source.progress().is_paused();
+  source.clear_progress();
+  source.mutable_progress()->set_is_paused(is_paused);
+  SetOutcome(absl::CancelledError(kOverruled), source);
 }
 
 // The last line of a failed build says why.
@@ -127,6 +140,13 @@ void Commits::Begin(const std::string& id, Source& source,
   source.clear_log();
 }
 
+void Commits::OnHead(Source& source, const std::string& head) const {
+  const bool is_new = head != source.commit();
+  if (is_new && IsOverruling(source)) return Skip(head, source);
+  source.mutable_progress()->clear_overrules_until();
+  source.mutable_progress()->set_waiting_commit(is_new ? head : "");
+}
+
 void Commits::OnReport(const std::string& id, const Report& report) {
   Source source = sources_.Find(id)->record;
   if (report.request != source.request()) return;
@@ -138,7 +158,14 @@ void Commits::OnReport(const std::string& id, const Report& report) {
       commit != source.commit() || source.state() == Source::WAITING;
   if (is_new && report.after.value_or(source.commit()) != source.commit())
     return;
-  if (report.state == Source::DEPLOYING && !source.hold()) {
+  const bool begins = report.state == Source::DEPLOYING && !source.hold();
+  if (report.head || begins) {
+    const bool is_held_back =
+        source.progress().is_paused() || (is_new && IsOverruling(source));
+    OnHead(source, report.head.value_or(commit));
+    if (!report.state || is_held_back) return Save(id, source);
+  }
+  if (begins) {
     if (source.progress().has_planned_commit() &&
         source.progress().planned_commit() != commit) {
       source.set_hold(true);
@@ -146,6 +173,7 @@ void Commits::OnReport(const std::string& id, const Report& report) {
     }
     if (source.commit().empty() && source.progress().is_cancelled()) {
       source.set_commit(commit);  // It was overruled before it was known.
+      source.mutable_progress()->clear_waiting_commit();
     } else if (is_new || WillRetry(source)) {
       Begin(id, source, commit);
     }
@@ -295,32 +323,93 @@ void Commits::Overrule(const std::string& id) {
   const bool lacks_head =
       source.commit().empty() &&
       (AwaitsHead(id) || !source.progress().former_commit().empty());
-  if (source.hold() || source.progress().is_cancelled() ||
-      (!lacks_head && Building(id) == nullptr && !WillRetry(source)))
+  const std::string waiting = source.progress().waiting_commit();
+  if (source.hold() ||
+      (waiting.empty() &&
+       (source.progress().is_cancelled() ||
+        (!lacks_head && Building(id) == nullptr && !WillRetry(source)))))
     return;
-  constexpr char kReason[] = "a user's command has overruled it";
-  CancelRunning(id, kReason);
+  CancelRunning(id, kOverruled);
   // After a failed fetch, the next head may be much younger than this command.
   if (lacks_head && !AwaitsHead(id))
     source.set_commit(source.progress().former_commit());
   source.set_request(source.request() + 1);
-  SetOutcome(absl::CancelledError(kReason), source);
+  SetOutcome(absl::CancelledError(kOverruled), source);
+  if (!waiting.empty()) Skip(waiting, source);
   Save(id, source);
 }
 
-void Commits::OnChange(const Change& change) {
-  for (const auto& [id, entry] : change.specs) {
-    if (!entry.before || !entry.after || entry.after->instances == 0 ||
-        ConfigDiffers(*entry.before, *entry.after))
-      Overrule(ProjectOf(entry.after ? entry.after : entry.before));
+void Commits::OverruleAllPushes(const std::string& id) {
+  if (sources_.Find(id) == nullptr) return;
+  Overrule(id);
+  ForgetCutShort(id);
+  Source source = sources_.Find(id)->record;
+  if (!source.has_repository() || source.hold()) return;
+  source.mutable_progress()->set_overrules_until(
+      io::ToUnixSeconds(context_.clock.WallNow() + kTimeToFindHead));
+  Save(id, source);
+}
+
+bool Commits::IsOverruling(const Source& source) const {
+  // The second bound holds even if the clock has stepped back.
+  const int64_t left = source.progress().overrules_until() -
+                       io::ToUnixSeconds(context_.clock.WallNow());
+  return left > 0 && std::chrono::seconds(left) <= kTimeToFindHead;
+}
+
+void Commits::SetPaused(const std::string& id, bool is_paused) {
+  if (sources_.Find(id) == nullptr ||
+      sources_.Find(id)->record.progress().is_paused() == is_paused)
+    return;
+  const bool cuts_short = is_paused && (Building(id) != nullptr || IsDue(id));
+  if (cuts_short) Overrule(id);
+  Source source = sources_.Find(id)->record;
+  if (source.progress().is_cut_short()) return Request(id, source);
+  source.mutable_progress()->set_is_paused(is_paused);
+  source.mutable_progress()->set_is_cut_short(cuts_short);
+  Save(id, source);
+}
+
+void Commits::OnChange(const Change& change, const std::string& deployment_id) {
+  for (const auto& [service, entry] : change.specs) {
+    const std::string id = ProjectOf(entry.after ? entry.after : entry.before);
+    const Operation* running = Running(id);
+    if (running != nullptr && running->deployment() == deployment_id) continue;
+    if (entry.before && entry.after && entry.after->instances > 0 &&
+        !change.declares_replicas &&
+        !ConfigDiffers(*entry.before, *entry.after))
+      continue;
+    Overrule(id);
+    ForgetCutShort(id);
   }
+}
+
+// An earlier end of the pause would let a commit supersede the start.
+void Commits::OnDeploymentEnded(const DeploymentPlan& plan) {
+  for (const auto& [service, entry] : plan.change->specs) {
+    const RunSpecPtr now = context_.state.catalog.FindSpec(service);
+    if (entry.before && entry.before->instances == 0 && now &&
+        now->instances > 0)
+      SetPaused(ProjectOf(now), false);
+  }
+}
+
+void Commits::ForgetCutShort(const std::string& id) {
+  if (sources_.Find(id) == nullptr ||
+      !sources_.Find(id)->record.progress().is_cut_short())
+    return;
+  Source source = sources_.Find(id)->record;
+  source.mutable_progress()->clear_is_cut_short();
+  Save(id, source);
 }
 
 void Commits::OnRollback(const std::string& id) {
   if (sources_.Find(id) == nullptr) return;
-  Overrule(id);
+  OverruleAllPushes(id);
   Source source = sources_.Find(id)->record;
-  source.mutable_progress()->set_is_rolled_back(!source.commit().empty());
+  // A commit that was cancelled has never run.
+  source.mutable_progress()->set_is_rolled_back(
+      !source.commit().empty() && !source.progress().is_cancelled());
   Save(id, source);
 }
 
@@ -329,7 +418,7 @@ bool Commits::IsRolledBack(const std::string& id) const {
   const Source& source = sources_.Find(id)->record;
   return source.progress().is_rolled_back() &&
          (projects_.Get(id).current != source.progress().version() ||
-          projects_.Get(id).restoring != 0);
+          projects_.Get(id).restoring.number != 0);
 }
 
 const records::Operation* Commits::Running(const std::string& id) const {
@@ -354,6 +443,21 @@ bool Commits::AwaitsHead(const std::string& id) const {
          !source->record.hold() &&
          (!source->record.progress().former_commit().empty() ||
           projects_.Get(id).current != 0);
+}
+
+bool Commits::IsDue(const std::string& id) const {
+  const Sources::Source* source = sources_.Find(id);
+  return AwaitsHead(id) ||
+         (source != nullptr && !source->record.hold() &&
+          (WillRetry(source->record) ||
+           (!source->record.progress().waiting_commit().empty() &&
+            !source->record.progress().is_paused())));
+}
+
+std::string Commits::NewestCommit(const std::string& id) const {
+  const Source& source = sources_.Find(id)->record;
+  const std::string& waiting = source.progress().waiting_commit();
+  return waiting.empty() ? source.commit() : waiting;
 }
 
 // The follower's command gives up on a definition that cannot run.

@@ -46,6 +46,7 @@ class Commits {
     std::optional<std::string> fetch_error;
     std::optional<std::string> known_hosts;
     std::optional<std::string> submodules;
+    std::optional<std::string> head;  // Followers before 3.5 do not say.
   };
 
   // All arguments outlive this object.
@@ -62,16 +63,28 @@ class Commits {
   // A user has changed the project, so no commit that was asked for before may
   // still be submitted. Neither needs a source.
   void Overrule(const std::string& id);
+  // The same, also for a commit that the follower has yet to notice.
+  void OverruleAllPushes(const std::string& id);
   void OnRollback(const std::string& id);
-  // Overrules if `change` defines, stops or removes a service. For a commit's
-  // own change, it follows OnSubmitted, and so does nothing.
-  void OnChange(const Change& change);
+  // No commit begins until a service has been started, or a user asks for one.
+  void SetPaused(const std::string& id, bool is_paused);
+  // Overrules if `change` defines, stops or removes a service, unless it is the
+  // commit's own. It follows OnSubmitted.
+  void OnChange(const Change& change, const std::string& deployment_id);
+  void OnDeploymentEnded(const DeploymentPlan& plan);
 
   // These are null unless the project has such an operation.
   const Operation* Running(const std::string& id) const;
   const Operation* Building(const std::string& id) const;
   // A user has asked for the branch's head, which is not known yet.
   bool AwaitsHead(const std::string& id) const;
+  // Whether a commit would be built without another push: one that a user has
+  // asked for, one that waits for its turn, or one with attempts left.
+  bool IsDue(const std::string& id) const;
+  // The source exists. Empty while no commit is known.
+  std::string NewestCommit(const std::string& id) const;
+  // Whether a rollback still waits for the follower to look at the branch.
+  bool IsOverruling(const Source& source) const;
   // Whether a newer commit should wait for the running deployment.
   bool IsBusy(const std::string& id) const;
   bool IsRolledBack(const std::string& id) const;
@@ -81,6 +94,9 @@ class Commits {
 
  private:
   void Begin(const std::string& id, Source& source, const std::string& commit);
+  // The commit that a pause has interrupted is then not repeated after it.
+  void ForgetCutShort(const std::string& id);
+  void OnHead(Source& source, const std::string& head) const;
   void OnBuildEnded(const std::string& id, Source& source, bool has_succeeded);
   absl::StatusOr<bool> RunStep(Operation& operation);
   absl::StatusOr<bool> Confirm(const Operation& operation);

@@ -69,6 +69,13 @@ Catalog::Specs ServicesOf(const Catalog& catalog, const std::string& project) {
   return services;
 }
 
+std::set<std::string> ServiceIdsOf(const Catalog& catalog,
+                                   const std::string& project) {
+  std::set<std::string> ids;
+  for (const auto& [id, spec] : ServicesOf(catalog, project)) ids.insert(id);
+  return ids;
+}
+
 std::vector<std::string> DifferingServices(const Catalog::Specs& a,
                                            const Catalog::Specs& b) {
   std::vector<std::string> ids;

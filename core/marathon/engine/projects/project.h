@@ -14,10 +14,12 @@
 #include <vector>
 
 #include "core/marathon/catalog/catalog.h"
+#include "core/marathon/state/revisions.h"
 
 namespace quorate::marathon {
 
-using InstanceCounts = std::map<std::string, int>;  // By the service's id.
+using InstanceCounts = std::map<std::string, int>;       // By the service's id.
+using RevisionList = std::map<std::string, RevisionId>;  // Likewise.
 
 // What the services of a version were made from.
 struct VersionFiles {
@@ -52,28 +54,30 @@ struct ServiceOrigin {
 using ServiceOrigins = std::map<std::string, ServiceOrigin>;  // By id.
 
 struct ProjectVersion {
-  // The version that this one has replaced, or 0. It is never an interrupted
-  // one or one that a service was rolled back from, and may no longer be kept.
+  // The nearest version before this one that has worked, and has other
+  // revisions even without the undone ones. It may be 0, or no longer kept.
   int64_t previous = 0;
   io::WallTime time;
-  // The deployment of one of its definitions was cancelled or has failed, or
-  // the project was stopped before it ran. This ends when a later deployment
-  // leaves all of the version running.
+  // Not all of its revisions were seen to work while it was current.
   bool interrupted = false;
-  // Two versions differ in a number of instances only if a file has changed it.
-  // The earlier one then has the number that ran before that deployment.
-  Catalog::Specs services;
-  size_t bytes = 0;  // Not stored.
+  RevisionList revisions = {};
+  Catalog::Specs services;  // The definitions of those.
+  size_t bytes = 0;         // Not stored.
   bool is_saved = false;
   std::string user = {};  // Who asked for it. Empty if that is unknown.
   VersionFiles source = {};
   ServiceOrigins origins = {};  // One for each of `services`.
 };
 
-struct Project {
-  // The value of `restoring` during the rollback of a single service.
+struct VersionToRestore {
+  // The number during the rollback of a single service.
   static constexpr int64_t kOneService = -1;
 
+  int64_t number = 0;
+  bool is_partial = false;  // The revisions that were undone stay undone.
+};
+
+struct Project {
   // Null unless that version is kept.
   const ProjectVersion* Find(int64_t number) const;
   // The current version or, if that was interrupted, the one before it.
@@ -84,25 +88,27 @@ struct Project {
   ServiceOrigins OriginsOf(const Catalog::Specs& services) const;
 
   std::map<int64_t, ProjectVersion> versions;  // Numbered from 1.
-  int64_t current = 0;  // 0 until the first deployment has ended.
-  // While deployments run: the version that a rollback restores, and the
-  // numbers of instances that a file has changed.
-  int64_t restoring = 0;
-  InstanceCounts requested;
+  int64_t current = 0;         // 0 until the first deployment has ended.
+  VersionToRestore restoring;  // While the deployment of a rollback runs.
   // While deployments run: who last changed a definition, and the services that
   // the latest files have asked for.
   std::string requester;
   std::optional<ProjectVersion> proposed;
-  // The definitions that come from a deployment without success, and have not
-  // been seen to run since. Each is an id and the time of its configuration.
-  std::set<std::string> unfinished;
   InstanceCounts stopped;  // What ran when the project was stopped.
+
+  // These are kept for releases before 3.5; see older_records.h. They are the
+  // numbers of instances that a running deployment has from a file, and the
+  // failed definitions, each as an id and the time of its configuration.
+  InstanceCounts requested;
+  std::set<std::string> unfinished;
 };
 
 // The id of the project of `spec`, which may be null. Empty if it has none.
 std::string ProjectOf(const RunSpecPtr& spec);
 
 Catalog::Specs ServicesOf(const Catalog& catalog, const std::string& project);
+std::set<std::string> ServiceIdsOf(const Catalog& catalog,
+                                   const std::string& project);
 
 // The ids that are in only one of the two, or whose definitions or numbers of
 // instances differ.

@@ -1,17 +1,14 @@
-// Stores the versions of Compose projects.
+// Records the history: the revisions of all apps and pods, and the versions of
+// Compose projects. It feeds the pure transitions of state/revisions.h and
+// versions.h, and stores their results.
 //
-// A project gets a version whenever its deployments have all ended and have
-// left other definitions, whichever routes asked for them. A deployment that is
-// rolled back thus leaves none. A new leader applies the same rule to every
-// project, which takes in whatever a release without projects has deployed.
-// The record of a project begins when one of its services should run, so that
-// an import leaves no partial versions. It ends with the last service.
+// A project is settled whenever its deployments have all ended, whichever
+// routes asked for them. Its record begins when one of its services should run,
+// and ends with the last service.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_PROJECTS_PROJECTS_H_
 #define QUORATE_CORE_MARATHON_ENGINE_PROJECTS_PROJECTS_H_
 
-#include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <map>
 #include <set>
@@ -20,6 +17,7 @@
 
 #include "absl/status/status.h"
 #include "core/marathon/engine/context.h"
+#include "core/marathon/engine/projects/outcomes.h"
 #include "core/marathon/engine/projects/project.h"
 #include "core/marathon/engine/volumes/file_store.h"
 
@@ -29,23 +27,24 @@ namespace quorate::marathon {
 std::set<std::string> DeploymentsOf(const State& state,
                                     const std::string& project);
 
+// The definition of a revision of `id`, or null if it is no longer kept.
+RunSpecPtr DefinitionOf(const State& state, const Project& project,
+                        const std::string& id, RevisionId revision);
+
 class Projects {
  public:
-  // The current version and the one before it always stay. Older ones go when
-  // there are more than this, when the project's versions exceed this part of
-  // --max_definition_bytes, and when their uploads have made room for others.
-  static constexpr size_t kMaxVersions = 10;
-  static constexpr size_t kPartOfDefinitionBytes = 16;
-
   // Both arguments outlive this object.
   Projects(Context& context, FileStore& files);
 
-  // DataLoss if a record cannot be decoded.
+  // Follows LoadState, and precedes any use of State::revisions. DataLoss if a
+  // record cannot be decoded.
   absl::Status Load(const store::State& stored);
   void Recover();
 
   // Empty for an id without a record.
   const Project& Get(const std::string& id) const;
+
+  void OnChange(const Change& change);  // See Context::on_change.
 
   // Each follows the submission of its change, in the same turn.
   // OnRequest is for the changes of all routes. `origins` are those of the
@@ -59,7 +58,7 @@ class Projects {
   void OnSameFiles(const std::string& id, VersionFiles source,
                    const ServiceOrigins& origins);
   void OnStop(const std::string& id, const Change& change);
-  void OnRollback(const std::string& id, int64_t version);
+  void OnRollback(const std::string& id, VersionToRestore version);
 
   void OnDeploymentEnded(const DeploymentPlan& plan,
                          DeploymentOutcome::Result result);
@@ -69,19 +68,24 @@ class Projects {
   using Observer = std::function<void(const std::string& id, const Project&)>;
   void set_observer(Observer observer) { observer_ = std::move(observer); }
 
+  void CheckInvariants(const store::State& stored, Invariants& check) const;
+
  private:
-  void Settle(const std::string& id, bool interrupted);
-  void AddVersion(const std::string& id, Catalog::Specs services,
-                  bool interrupted);
+  void NoteService(const std::string& id);
+  void Settle(const std::string& id);
+  void CompleteVersion(const std::string& id, ProjectVersion& version);
   void DropVersions(const std::string& id);
+  void ForgetIfUnused(const std::string& id);
   void Save(const std::string& id);
 
   Context& context_;
   const FileStore& files_;
+  RevisionOutcomes outcomes_;
   std::map<std::string, Project> projects_;
-  // The projects that Flush looks at, and whether the last deployment of each
-  // has ended without success.
-  std::map<std::string, bool> due_;
+  // Flush looks at these projects, and at these apps and pods, which may have
+  // been deleted.
+  std::set<std::string> due_;
+  std::set<std::string> deleted_;
   Observer observer_ = [](const std::string&, const Project&) {};
 };
 

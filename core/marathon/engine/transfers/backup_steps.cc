@@ -13,6 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "core/backup/retention.h"
+#include "core/client/causes.h"
 #include "core/marathon/engine/transfers/backup_plans.h"
 #include "core/marathon/engine/transfers/transfer.h"
 #include "core/marathon/engine/volumes/replicas.h"
@@ -180,9 +181,11 @@ Transfer::Done Transfer::OpenRepository() {
     return Then(
         {{"waiting for another restic's lock", &T::AwaitLock}, steps_[step_]});
   }
-  return absl::UnavailableError(
-      absl::StrCat("a restic on ", lock->host,
-                   " keeps the repository locked; end it, or try again later"));
+  return client::Because(
+      client::kCopyFailedCode,
+      absl::UnavailableError(absl::StrCat(
+          "a restic on ", lock->host,
+          " keeps the repository locked; end it, or try again later")));
 }
 
 Transfer::Done Transfer::AwaitLock() { return Lasts(kLockPollInterval); }
@@ -206,9 +209,12 @@ Transfer::Done Transfer::AwaitReplica() {
     record_.set_doubtful(true);
     return true;
   }
-  return absl::FailedPreconditionError(
-      "its replica is not healthy, and may have stale or broken data; back up "
-      "the volume of a healthy replica, or add --force");
+  return client::Because(
+      client::kNotRunningCode,
+      absl::FailedPreconditionError(
+          "its replica is not healthy, and may have stale or broken data; back "
+          "up "
+          "the volume of a healthy replica, or add --force"));
 }
 
 Transfer::Done Transfer::RunCommand() {
@@ -227,11 +233,14 @@ Transfer::Done Transfer::RunCommand() {
         return each.first != settings.before_in();
       });
     if (tasks.size() != 1) {
-      return absl::FailedPreconditionError(
-          tasks.empty() ? "no task runs in which the command could run; check "
-                          "the app and --in"
-                        : "the volume has several users; name the app or "
-                          "container for the command with --in");
+      return client::Because(
+          client::kNotRunningCode,
+          absl::FailedPreconditionError(
+              tasks.empty()
+                  ? "no task runs in which the command could run; check "
+                    "the app and --in"
+                  : "the volume has several users; name the app or "
+                    "container for the command with --in"));
     }
     volumes::Question question;
     question.set_task_id(tasks.begin()->second);
@@ -340,10 +349,12 @@ Transfer::Done Transfer::TakeSnapshot() {
   if (HasUnfrozenUser(*snapshot_->answer(), *task_)) {
     if (task_->plan().repetition + 1 < kMaxPauses)
       return Then({steps_[step_ - 1], steps_[step_]});
-    return absl::AbortedError(
-        "a user of the volume started or ended during each pause; try again, "
-        "or add "
-        "--stop");
+    return client::Because(
+        client::kNotRunningCode,
+        absl::AbortedError("a user of the volume started or ended during each "
+                           "pause; try again, "
+                           "or add "
+                           "--stop"));
   }
   if (!done.ok()) return DoWithoutSnapshot(done.status());
   if (double micros = 0;
@@ -400,8 +411,9 @@ Transfer::Done Transfer::Upload() {
   unchanged_ = task_->Said("files") == "unchanged";
   record_.set_same_disk(task_->Said("disk") == "shared");
   if (!absl::SimpleAtoi(task_->Said("bytes").value_or(""), &volume_bytes_))
-    return absl::AbortedError(
-        "the task's report is incomplete; check its disk");
+    return client::Because(
+        client::kCopyFailedCode,
+        absl::AbortedError("the task's report is incomplete; check its disk"));
   ReleaseSnapshot();
   return true;
 }
@@ -417,8 +429,10 @@ Transfer::Done Transfer::Seal() {
   RETURN_IF_ERROR(found.status());
   const auto made = found->Find(BackupIdOf(record_), BackupSeriesOf(record_));
   if (!made.ok()) {
-    return absl::DataLossError(
-        "the repository lacks a snapshot that was just written");
+    return client::Because(
+        client::kCopyFailedCode,
+        absl::DataLossError(
+            "the repository lacks a snapshot that was just written"));
   }
   // The repository may have outlived Marathon's record of the order.
   const int64_t last = found->LastOrder(BackupSeriesOf(record_));

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/marathon/engine/private_messages.h"
 #include "core/scheduler/call_queue.h"
 #include "core/volume_protocol/inquiry/channel.h"
@@ -22,11 +23,16 @@ Inquiry::Inquiry(const TransferContext& context, AgentPtr agent,
 absl::Status Inquiry::Poll() {
   const io::Instant now = context_.Now();
   if (now - heard_at_ > kPatience) {
-    return absl::UnavailableError(
-        absl::StrCat("on ", agent_->name(), ", ",
-                     refused() ? refusal_
-                               : "the agent does not answer; start it, or "
-                                 "upgrade it if it is older than Marathon"));
+    return client::Because(
+        client::Causes{client::kSilentHostCode, "host=" + agent_->name()},
+        absl::UnavailableError(
+            absl::StrCat("on ", agent_->name(), ", ",
+                         refused() ? refusal_
+                         : context_.engine.state.agents.IsRemoved(agent_->id)
+                             ? "the agent has left the cluster; restore its "
+                               "volumes from a backup"
+                             : "the agent does not answer; start it, or "
+                               "upgrade it if it is older than Marathon")));
   }
   if (now >= next_question_) Ask();
   return absl::OkStatus();

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/http/message.h"
 #include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/transfers/transfer.h"
@@ -38,7 +39,10 @@ void RenameForReplica(const RunSpec& app, int index, StoredBackup& backup) {
 absl::Status Transfer::SelectReplica() {
   const State& state = context_.engine.state;
   const RunSpecPtr app = state.catalog.FindSpec(record_.service());
-  if (!app) return absl::AbortedError("the service was deleted meanwhile");
+  if (!app)
+    return client::Because(
+        client::kSupersededCode,
+        absl::AbortedError("the service was deleted meanwhile"));
   std::vector<const VolumeCopy*> copies = CopiesOfReplicas(state, *app);
   std::erase_if(copies, [&](const VolumeCopy* each) {
     return !record_.has_new_name() && app->instances > 0 &&
@@ -56,9 +60,11 @@ absl::Status Transfer::SelectReplica() {
   }
   const auto found = std::ranges::find_if(copies, is_in_backup);
   if (found == copies.end()) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("no replica has a volume of the backup ", backup_.id,
-                     "; deploy the service with the volumes that it had then"));
+    return client::Because(
+        client::kNoBackupCode,
+        absl::FailedPreconditionError(absl::StrCat(
+            "no replica has a volume of the backup ", backup_.id,
+            "; deploy the service with the volumes that it had then")));
   }
   const VolumeCopy& copy = **found;
   if (copy.id != record_.source())

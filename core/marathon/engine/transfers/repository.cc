@@ -15,6 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/backup/retention.h"
+#include "core/client/causes.h"
 #include "core/marathon/spec/version.h"
 
 namespace quorate::marathon {
@@ -137,8 +138,10 @@ absl::StatusOr<Repository> Repository::Parse(
       sizes[key] = size;
   }
   if (!has_end) {
-    return absl::AbortedError(
-        "the task's list of backups is incomplete; check the agent's disk");
+    return client::Because(
+        client::kCopyFailedCode,
+        absl::AbortedError("the task's list of backups is incomplete; check "
+                           "the agent's disk"));
   }
   const bool is_whole =
       absl::StrContains(output, "listing\n") && found.damage_.empty();
@@ -175,10 +178,12 @@ absl::StatusOr<StoredBackup> Repository::Find(const std::string& id,
     if (latest ? each->series == series : each->id == id) return *each;
     if (std::ssize(others) < kMaxSuggestedBackups) others.push_back(each->id);
   }
-  return absl::NotFoundError(
-      absl::StrCat("the repository has no backup ",
-                   latest ? "of " + series : id, "; for --backup, it has: ",
-                   others.empty() ? "none" : absl::StrJoin(others, " ")));
+  return client::Because(
+      client::kNoBackupCode,
+      absl::NotFoundError(
+          absl::StrCat("the repository has no backup ",
+                       latest ? "of " + series : id, "; for --backup, it has: ",
+                       others.empty() ? "none" : absl::StrJoin(others, " "))));
 }
 
 std::vector<StoredBackup> Repository::LatestOfOthers(
@@ -300,8 +305,10 @@ absl::Status ResticError(int exit_code, absl::string_view message) {
   }
   if (exit_code == kNoRepository ||
       MentionsAny(message, {"unable to open config file"})) {
-    return absl::NotFoundError(absl::StrCat(
-        "this agent finds no repository; check --repository: ", message));
+    return client::Because(
+        client::kNoBackupCode,
+        absl::NotFoundError(absl::StrCat(
+            "this agent finds no repository; check --repository: ", message)));
   }
   if (MentionsAny(message, {"already exists", "already initialized"}))
     return absl::AlreadyExistsError(absl::StrCat("restic failed: ", message));

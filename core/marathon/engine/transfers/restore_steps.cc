@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/client/causes.h"
 #include "core/http/message.h"
 #include "core/marathon/engine/transfers/backup_plans.h"
 #include "core/marathon/engine/transfers/transfer.h"
@@ -233,7 +234,8 @@ Transfer::Done Transfer::CheckFormerHost() {
   if (record_.scope() == kRootId &&
       (former_host_ == HostPresence::Verdict::kAnswers ||
        (std::ranges::any_of(other_hosts_, answers) && !IsServiceLost())))
-    return absl::AbortedError("its host answers again");
+    return client::Because(client::kSilentHostCode,
+                           absl::AbortedError("its host answers again"));
   Done known = CheckHost(former_host_, record_.from());
   return known.ok() && *known ? CheckOtherHosts() : known;
 }
@@ -250,8 +252,10 @@ Transfer::Done Transfer::CheckHost(HostPresence::Verdict verdict,
     absl::StrAppend(&text, ". The backup ", backup_.id, " is ",
                     BackupAgeText(context_.WallSeconds() - *time), " old");
   }
-  return absl::FailedPreconditionError(
-      text + ". Make sure that the host is off, and add --host_is_off");
+  return client::Because(
+      client::kSilentHostCode,
+      absl::FailedPreconditionError(
+          text + ". Make sure that the host is off, and add --host_is_off"));
 }
 
 Transfer::Done Transfer::Download() {
@@ -262,9 +266,11 @@ Transfer::Done Transfer::Download() {
                                  : target_.arguments[i];
     const auto found = backup_.snapshots.find(name);
     if (found == backup_.snapshots.end()) {
-      return absl::NotFoundError(absl::StrCat(
-          "the backup ", backup_.id, " lacks the volume '",
-          DecodedVolumeName(name), "'; --as=NAME restores what it has"));
+      return client::Because(
+          client::kNoBackupCode,
+          absl::NotFoundError(absl::StrCat(
+              "the backup ", backup_.id, " lacks the volume '",
+              DecodedVolumeName(name), "'; --as=NAME restores what it has")));
     }
     snapshots.push_back(found->second);
   }

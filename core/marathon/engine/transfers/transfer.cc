@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
+#include "core/client/causes.h"
 #include "core/http/message.h"
 #include "core/marathon/engine/deployments/early_pulls.h"
 #include "core/marathon/engine/instances/tracker.h"
@@ -216,9 +217,10 @@ absl::Status Transfer::Rewind(const TransferContext& context,
     context.named.Release(name);
   record.set_step("waiting for Marathon's new leader");
   if (obstacle != nullptr) {
-    return absl::AbortedError(
-        absl::StrCat(obstacle, "; run the command again",
-                     remains.empty() ? "" : " (" + remains + ")"));
+    return client::Because(client::kSupersededCode,
+                           absl::AbortedError(absl::StrCat(
+                               obstacle, "; run the command again",
+                               remains.empty() ? "" : " (" + remains + ")")));
   }
   record.set_state(record.QUEUED);
   record.set_restarts(record.restarts() + 1);
@@ -237,7 +239,9 @@ absl::Status Transfer::CheckCopies() const {
       !volume_->AgentOf(CurrentCopyOf(record_)) ||
       (record_.has_kept_copy() && !volume_->AgentOf(record_.kept_copy())) ||
       (record_.has_target() && !destination().AgentOf(record_.target()))) {
-    return absl::AbortedError("the volume or its copy was deleted meanwhile");
+    return client::Because(
+        client::kSupersededCode,
+        absl::AbortedError("the volume or its copy was deleted meanwhile"));
   }
   return absl::OkStatus();
 }
@@ -392,16 +396,21 @@ Transfer::Done Transfer::ChooseTarget() {
   AskForOffers();
   if (!Lasts(kWaitForTarget)) return false;
   if (!unfit_.empty()) {
-    return absl::ResourceExhaustedError(absl::StrCat(
-        "no agent fits (",
-        absl::StrJoin(unfit_, "; ", absl::PairFormatter(": ")), "); ",
-        is_excluded_ ? kMeetConstraint : "make room, or choose another agent"));
+    return client::Because(
+        client::kNoRoomCode,
+        absl::ResourceExhaustedError(absl::StrCat(
+            "no agent fits (",
+            absl::StrJoin(unfit_, "; ", absl::PairFormatter(": ")), "); ",
+            is_excluded_ ? kMeetConstraint
+                         : "make room, or choose another agent")));
   }
-  return absl::UnavailableError(
-      absl::StrCat("no offer in the role '", volume_->Role(), "' came from ",
-                   record_.to().empty() ? "another agent" : record_.to(),
-                   "; see 'mesos status' for agents that are down, full or "
-                   "drained, and check the role's quota"));
+  return client::Because(
+      client::kNoRoomCode,
+      absl::UnavailableError(absl::StrCat(
+          "no offer in the role '", volume_->Role(), "' came from ",
+          record_.to().empty() ? "another agent" : record_.to(),
+          "; see 'mesos status' for agents that are down, full or "
+          "drained, and check the role's quota")));
 }
 
 // A volume does not return to a drained host. Its users could not start there,
@@ -412,18 +421,22 @@ Transfer::Done Transfer::AwaitOfferOfTarget() {
     return true;
   AskForOffers();
   if (!Lasts(kWaitForTarget)) return false;
-  return absl::UnavailableError(absl::StrCat(
-      "the copy is on ", target_.agent->name(),
-      ", which is drained or full; reactivate that host, or make room there"));
+  return client::Because(client::kNoRoomCode,
+                         absl::UnavailableError(absl::StrCat(
+                             "the copy is on ", target_.agent->name(),
+                             ", which is drained or full; reactivate that "
+                             "host, or make room there")));
 }
 
 Transfer::Done Transfer::FindTarget() {
   if (destination().MayExist(record_.target()))
     return Locate(destination(), record_.target(), target_);
   if (!Lasts(Inquiry::kPatience)) return false;
-  return absl::UnavailableError(absl::StrCat(
-      "the agent on ", destination().AgentOf(record_.target())->name(),
-      " does not confirm the copy; see its log"));
+  return client::Because(
+      client::kSilentHostCode,
+      absl::UnavailableError(absl::StrCat(
+          "the agent on ", destination().AgentOf(record_.target())->name(),
+          " does not confirm the copy; see its log")));
 }
 
 Transfer::Done Transfer::PullImages() {
@@ -446,7 +459,7 @@ Transfer::Done Transfer::PullImages() {
     if (std::ranges::all_of(volume_->Workloads(), [&](const Workload* user) {
           return LaunchWouldFail(*user->active, cause);
         }))
-      return absl::AbortedError(cause);
+      return client::Because(client::kNoImageCode, absl::AbortedError(cause));
     record_.add_warnings("an image could not be pulled in advance: " + cause);
     return true;
   }
@@ -504,9 +517,11 @@ Transfer::Done Transfer::RunTask(const Place& place, Variables variables) {
                                          : kStallWhileStopped;
   if (context_.Now() - task_->progressed_at() >
       (holds_ ? while_stopped : kStallWhileRunning)) {
-    return absl::DeadlineExceededError(
-        absl::StrCat("the task on ", place.agent->name(),
-                     " makes no progress; check its disk and its network"));
+    return client::Because(
+        client::kCopyFailedCode,
+        absl::DeadlineExceededError(absl::StrCat(
+            "the task on ", place.agent->name(),
+            " makes no progress; check its disk and its network")));
   }
   return task_->Poll();
 }
@@ -524,8 +539,10 @@ Transfer::Done Transfer::AwaitOthers() {
     return !is_passed_;
   }
   if (!Lasts(kWaitForUsers)) return false;
-  return absl::FailedPreconditionError(
-      "another instance of the app is down; repair it, or add --force");
+  return client::Because(
+      client::kNotRunningCode,
+      absl::FailedPreconditionError(
+          "another instance of the app is down; repair it, or add --force"));
 }
 
 Transfer::Done Transfer::StopUsers() {
@@ -547,8 +564,10 @@ Transfer::Done Transfer::StopUsers() {
     if (others_are_quiet) return true;
   }
   if (Lasts(kWaitForUsers))
-    return absl::DeadlineExceededError(
-        "a task still uses the volume; wait for its end, or kill it");
+    return client::Because(
+        client::kSilentHostCode,
+        absl::DeadlineExceededError(
+            "a task still uses the volume; wait for its end, or kill it"));
   if (!others_are_quiet || !volume_->SeemsQuiet()) return false;
   // Marathon gives up an unreachable task, which may well go on writing.
   Done found = FindSource();

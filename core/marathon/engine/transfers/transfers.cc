@@ -11,6 +11,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "core/client/causes.h"
 #include "core/marathon/engine/recorder.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/replicas.h"
@@ -289,7 +290,9 @@ bool Transfers::AwaitsOtherRestores(const records::Transfer& record) const {
 void Transfers::Begin(records::Transfer& record) {
   if (!HasItsSource(context_.engine.state, record)) {
     return Finish(record,
-                  absl::NotFoundError("the volume was deleted meanwhile"));
+                  client::Because(
+                      client::kSupersededCode,
+                      absl::NotFoundError("the volume was deleted meanwhile")));
   }
   const records::BackupPlan& plan = plans_.Of(PlanOf(record));
   const records::BackupSettings& known = plan.settings();
@@ -339,6 +342,8 @@ void Transfers::Finish(records::Transfer& record, const absl::Status& status) {
   record.set_state(status.ok() ? record.SUCCEEDED : record.FAILED);
   record.set_error(WithoutPasswords(std::string(status.message()),
                                     record.settings().repository()));
+  for (const std::string& code : client::CausesOf(status))
+    record.add_codes(code);
   record.set_finished_at(context_.WallSeconds());
   LOG(INFO) << "transfer " << record.id() << " of " << record.volume()
             << " has ended: "
@@ -399,7 +404,9 @@ void Transfers::Undo(records::Transfer& failed) {
   for (auto& [number, next] : records_) {
     if (next.state() == next.QUEUED && next.volume() == failed.volume() &&
         next.kind() == failed.kind())
-      Finish(next, absl::AbortedError("the instance before it has failed"));
+      Finish(next, client::Because(client::kCancelledCode,
+                                   absl::AbortedError(
+                                       "the instance before it has failed")));
   }
   records::Transfer back;
   if (failed.kind() == failed.MOVE) {

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/marathon/engine/instances/run_witness.h"
 #include "core/marathon/engine/verdict/service_watch.h"
 #include "core/marathon/spec/encoding.h"
@@ -72,8 +73,10 @@ absl::StatusOr<bool> UserWatch::Poll() {
   if (std::max(steady_since_, now - uptime - kTimeForWitness) - began_ <=
       deadline)
     return false;
-  return absl::DeadlineExceededError(
-      "its users have not become available; see 'mesos why'");
+  return client::Because(
+      client::kUnfinishedCode,
+      absl::DeadlineExceededError(
+          "its users have not become available; see 'mesos why'"));
 }
 
 bool UserWatch::AreConfirmed() {
@@ -102,8 +105,9 @@ absl::Status UserWatch::CheckFailures(const Workload& workload) {
   if (!may_await_another) ++user.failures;
   if (user.failures < kMaxFailures && !workload.suspended)
     return absl::OkStatus();
-  return absl::AbortedError(
-      absl::StrCat("its user keeps failing there: ", last->message));
+  return client::Because(client::kInstanceFailedCode,
+                         absl::AbortedError(absl::StrCat(
+                             "its user keeps failing there: ", last->message)));
 }
 
 bool UserWatch::blames_the_copy() const {

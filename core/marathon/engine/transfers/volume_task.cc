@@ -10,6 +10,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
+#include "core/client/causes.h"
+#include "core/client/codes.h"
 #include "core/launch_spec/exit_status.h"
 #include "core/marathon/engine/instances/status.h"
 #include "core/marathon/engine/transfers/backup_plans.h"
@@ -244,10 +246,13 @@ std::optional<std::string> VolumeTask::Said(absl::string_view word) const {
 absl::StatusOr<bool> VolumeTask::Poll() {
   if (!launched()) {
     if (context_.Now() - progressed_at_ < kVolumeTaskOfferTimeout) return false;
-    return absl::UnavailableError(absl::StrCat(
-        plan_.agent->name(),
-        " offers no room for the task that copies; it needs some free CPU and "
-        "memory, within the role's quota (see 'mesos status')"));
+    return client::Because(
+        client::kNoRoomCode,
+        absl::UnavailableError(absl::StrCat(
+            plan_.agent->name(),
+            " offers no room for the task that copies; it needs some free CPU "
+            "and "
+            "memory, within the role's quota (see 'mesos status')")));
   }
   const bool succeeded = end_.state() == mesos::v1::TASK_FINISHED;
   if (ended_ && !succeeded &&
@@ -273,8 +278,11 @@ absl::Status VolumeTask::Failure() const {
       absl::StrSplit(Said("restic").value_or(""), absl::MaxSplits(' ', 1));
   if (int code = 0; absl::SimpleAtoi(restic.first, &code))
     cause = ResticError(code, restic.second);
-  return {cause.code(),
-          absl::StrCat("on ", plan_.agent->name(), ", ", cause.message())};
+  return client::Because(
+      client::CodesOf(cause).empty() ? client::Causes{client::kCopyFailedCode}
+                                     : client::CausesOf(cause),
+      {cause.code(),
+       absl::StrCat("on ", plan_.agent->name(), ", ", cause.message())});
 }
 
 }  // namespace quorate::marathon

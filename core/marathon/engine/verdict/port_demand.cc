@@ -49,7 +49,8 @@ PortDemand DemandOfNew(const AskedPorts& asked, const PortRecord& before) {
       .awaited = before.open,
       // A definition that drops a port may mean to give up all of them.
       .needs_a_port = std::ranges::includes(asked.declared, before.declared),
-      .named = asked.named};
+      .named = asked.named,
+      .removed = PortsWithout(before.declared, asked.declared)};
   for (const auto& [route, old_port] : before.routes) {
     if (!asked.routes.contains(route)) continue;
     const int port = asked.routes.at(route);

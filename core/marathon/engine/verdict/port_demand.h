@@ -43,6 +43,7 @@ struct PortDemand {
   // ---- Of any instance ----
   PortSet one_published;
   PortSet named;
+  PortSet removed = {};  // Those of `awaited` that the file no longer names.
 };
 
 AskedPorts AskedPortsOf(const RunSpec& spec);

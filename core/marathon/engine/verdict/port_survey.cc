@@ -17,8 +17,6 @@ constexpr io::Duration kTimeToBeSteady = std::chrono::minutes(1);
 constexpr io::Instant kSteadyFromStart = io::Instant::min();
 // An agent also answers with an error when the process has just exited.
 constexpr int kErrorsOfHiddenSockets = 3;
-// A project keeps ten versions.
-constexpr size_t kMaxPortRecords = 12;
 
 // The instances whose ports are the standard: those of the active configuration
 // once that has proven itself, and until then those of its predecessor.

@@ -24,6 +24,9 @@ class CallQueue;
 // The id of a question is this, and the id of the task.
 inline constexpr char kPortQuestion[] = "sockets ";
 
+// A project keeps ten versions.
+inline constexpr size_t kMaxPortRecords = 12;
+
 // Null if there is none.
 const PortRecord* FindPortRecord(const Workload& workload, Version config);
 

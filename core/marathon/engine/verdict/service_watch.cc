@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ranges>
 #include <tuple>
 
 #include "absl/strings/str_cat.h"
@@ -10,14 +11,15 @@
 #include "core/marathon/engine/deployments/route_watch.h"
 #include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/placement/sidecars.h"
-#include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/engine/verdict/holds.h"
 #include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/id.h"
 #include "core/marathon/spec/image_check.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/service_policies.h"
+#include "core/marathon/state/replicas.h"
 #include "core/volume_protocol/inquiry/inquiry.pb.h"
 
 namespace quorate::marathon {
@@ -73,8 +75,6 @@ bool MayHaveServing(const Workload& workload) {
          0;
 }
 
-// An added instance withdraws no other, and may be a standby that does not
-// listen. So its health check alone decides, as it does without verification.
 bool ReplacesInstances(const State& state, const Workload& workload) {
   return (workload.replacing && DecidesDeployment(state, workload)) ||
          workload.service_record.unproven ||
@@ -110,29 +110,79 @@ InstanceObservation::Health HealthStateOf(const Instance& instance,
                                                            : kUnchecked;
 }
 
-// Up to 3.3, a passed health check was enough to stop the predecessor, so a
-// service may need its lock to listen. Only stopping it tells that from a dead
-// port, which then still fails the unproven definition.
-bool MayListenOnlyAlone(const EngineOptions& options, const Workload& workload,
-                        const PortDemand& demand,
-                        const InstanceObservation& seen) {
-  if (options.strict_deployments ||
-      workload.service_record.listens_beside_predecessor)
-    return false;
-  // During a rollback, the latest record is that of the failed release.
-  const bool has_new_port = std::ranges::none_of(
-      workload.service_record.ports, [&](const PortRecord& each) {
-        return std::ranges::includes(each.open, demand.required);
+SuccessionObservations ObserveSuccession(const Context& context,
+                                         const Workload& workload,
+                                         const PortDemand& demand) {
+  const ServiceRecord& record = workload.service_record;
+  const bool decides = DecidesDeployment(context.state, workload);
+  return {.replaces_instances = ReplacesInstances(context.state, workload),
+          .has_predecessor = MayHaveServing(workload),
+          .is_in_step = workload.deploying,
+          .decides_deployment = decides,
+          .is_unproven = record.unproven,
+          .may_need_lock = !context.options.strict_deployments &&
+                           !record.listens_beside_predecessor &&
+                           workload.Wanted() == 1,
+          // During a rollback, the latest record is that of the failed release.
+          .requires_new_port = std::ranges::none_of(
+              record.ports,
+              [&](const PortRecord& each) {
+                return std::ranges::includes(each.open, demand.required);
+              }),
+          .ports_of_predecessor = LatestPortRecord(workload).open};
+}
+
+ServiceObservations::Primary ObservePrimary(const Workload& workload) {
+  using enum ServiceObservations::Primary;
+  if (!workload.service_record.unproven || !RoutesToPrimary(workload.instances))
+    return kNoElection;
+  if (PrimaryOf(workload.instances) != nullptr) return kElected;
+  return workload.service_record.was_reachable ? kLost : kNeverElected;
+}
+
+bool IsReachable(const InstanceSet& instances) {
+  return RoutesToPrimary(instances)
+             ? PrimaryOf(instances) != nullptr
+             : instances.Count(Availability::kAvailable) > 0;
+}
+
+io::Duration StartPeriodOf(const RunSpec& spec) {
+  int seconds = 0;
+  for (const HealthCheckSpec& check : spec.app()->health_checks)
+    seconds = std::max(seconds, check.grace_period_seconds);
+  return std::chrono::seconds(seconds);
+}
+
+bool HasDependants(const Catalog& catalog, const std::string& id) {
+  return std::ranges::any_of(
+      catalog.SpecsBelow(ParentId(id)), [&](const RunSpecPtr& each) {
+        return std::ranges::count(each->dependencies, id) > 0;
       });
-  // A program that already listens as before will not open a mistyped port.
-  const bool is_mistyped =
-      has_new_port &&
-      std::ranges::includes(seen.open, LatestPortRecord(workload).open);
-  return workload.Wanted() == 1 &&
-         seen.health == InstanceObservation::kPassed &&
-         seen.sockets == InstanceObservation::kListed && !is_mistyped &&
-         !(std::ranges::includes(seen.open, demand.awaited) &&
-           std::ranges::includes(seen.open, demand.required));
+}
+
+// The configuration under which `spec`, or an equal definition, has served. No
+// value if its ports of that time may have been forgotten.
+std::optional<Version> ConfigThatWorked(const State& state,
+                                        const Workload& workload,
+                                        const RunSpec& spec) {
+  if (!state.revisions.contains(workload.id)) return std::nullopt;
+  const RevisionTree& tree = state.revisions.at(workload.id);
+  const Revision* own = tree.Find(tree.RevisionAt(spec.version));
+  for (const auto& [id, each] : std::views::reverse(tree.all)) {
+    if (own == nullptr || each.content != own->content || each.ran == 0 ||
+        each.outcome != Revision::Outcome::kWorked)
+      continue;
+    // A deleted service has lost its definitions, but a rollback keeps the
+    // time.
+    const auto kept = workload.versions.find(each.definition);
+    const Version config =
+        (kept == workload.versions.end() ? spec : *kept->second)
+            .last_config_change_at;
+    if (FindPortRecord(workload, config) != nullptr ||
+        workload.service_record.ports.size() < kMaxPortRecords)
+      return config;
+  }
+  return std::nullopt;
 }
 
 // Whether two instances each have all declared ports that the service opens.
@@ -172,16 +222,7 @@ ServiceWatch::Watched& ServiceWatch::EntryOf(const Workload& workload) {
     return entry;
   entry.asked = AskedPortsOf(*entry.spec);
   entry.clocks.clear();
-  entry.worked_as.reset();
-  const auto& versions = projects_.Get(ProjectOf(entry.spec)).versions;
-  for (auto it = versions.rbegin(); it != versions.rend() && !entry.worked_as;
-       ++it) {
-    const auto found = it->second.services.find(workload.id);
-    if (!it->second.interrupted && found != it->second.services.end() &&
-        found->second->instances > 0 &&
-        !ConfigDiffers(*found->second, *entry.spec))
-      entry.worked_as = found->second->last_config_change_at;
-  }
+  entry.worked_as = ConfigThatWorked(context_.state, workload, *entry.spec);
   return entry;
 }
 
@@ -253,7 +294,19 @@ ServiceObservations ServiceWatch::Observe(const Workload& workload,
       .taken_port = routes_.TakenPortOf(workload.id),
       .retries_port = entry.retries_port,
       .stored_failure = record.failure,
-      .stored_text = record.failure_text};
+      .stored_text = record.failure_text,
+      .primary = ObservePrimary(workload),
+      .start_period = StartPeriodOf(spec),
+      .starts_first = spec.upgrade.minimum_health_capacity >= 1 &&
+                      !HasReplicaVolumes(spec)};
+  // Only a new instance is asked for the ports of its predecessor.
+  service.has_callers = !entry.asked.declared.empty() ||
+                        (std::ranges::any_of(workload.instances.all(),
+                                             [](const auto& each) {
+                                               return each.second.awaits_ports;
+                                             }) &&
+                         HasDependants(state.catalog, workload.id));
+  service.succession = ObserveSuccession(context_, workload, service.ports);
   service.may_convert_data = service.has_data && workload.verifying;
   // A short deadline is meant to undo an upgrade soon, and nothing else.
   if (service.deadline < kTimeToSettle && !workload.verifying &&
@@ -314,7 +367,8 @@ PortSet ServiceWatch::AnsweringPorts(const Workload& workload) const {
       !workload.active ||
       std::ranges::none_of(routes_.Observe(workload), [](const auto& each) {
         return each.state == BalancerObservation::kConnected ||
-               each.state == BalancerObservation::kLoaded;
+               each.state == BalancerObservation::kLoaded ||
+               each.state == BalancerObservation::kUnable;
       }))
     return {};
   for (const auto& [id, each] : workload.instances.all()) {
@@ -360,19 +414,11 @@ bool ServiceWatch::KeepsOldRoutes(const Workload& workload) {
 bool ServiceWatch::KeepsOldInstances(const Workload& workload) {
   if (!IsWatched(workload.active)) return false;
   Watched& entry = EntryOf(workload);
-  const auto is_worth_waiting = [&](const ServiceObservations& service) {
-    return JudgeService(service).state != ServiceVerdict::kServing &&
-           std::ranges::none_of(service.instances, [&](const auto& each) {
-             return MayListenOnlyAlone(context_.options, workload,
-                                       service.ports, each);
-           });
-  };
   return entry.keeps_old_instances =
              workload.replacing && OwesProof(context_.state, workload) &&
              workload.instances.Count(Config::kCurrent,
                                       Availability::kAvailable) > 0 &&
-             AwaitsFirstConnection(routes_.Observe(workload)) &&
-             is_worth_waiting(Observe(workload, entry));
+             HoldsOldInstances(Observe(workload, entry));
 }
 
 void ServiceWatch::OnActivated(Workload& workload, const RunSpecPtr& old) {
@@ -397,6 +443,7 @@ void ServiceWatch::OnActivated(Workload& workload, const RunSpecPtr& old) {
   record.unproven = is_requested ? plan->verify : !entry.worked_as;
   record.failure = ServiceCause::kNone;
   record.failure_text.clear();
+  record.waived.clear();
 }
 
 void ServiceWatch::RenewDeadline(const Workload& workload) {
@@ -464,6 +511,11 @@ void ServiceWatch::Judge(const std::string& id) {
     workload->service_record.listens_beside_predecessor = true;
     context_.Save(*workload);
   }
+  if (!workload->service_record.was_reachable &&
+      IsReachable(workload->instances)) {
+    workload->service_record.was_reachable = true;
+    context_.Save(*workload);
+  }
   if (workload->service_record.unproven && !KeepsOldRoutes(*workload))
     ReconfigureInstances(context_, *workload);
   ServiceObservations service = Observe(*workload, entry);
@@ -485,7 +537,8 @@ void ServiceWatch::Judge(const std::string& id) {
   } else if (IsDueToServe(context_.state, *workload) ||
              verdict.cause == ServiceCause::kUnreachable ||
              (entry.keeps_old_instances &&
-              verdict.cause == ServiceCause::kBalancersProbing)) {
+              (verdict.cause == ServiceCause::kBalancersProbing ||
+               verdict.cause == ServiceCause::kNoPrimary))) {
     entry.clocks[""].running[0] = verdict.cause;
   }
   entry.retries_port &= !verdict.HasExpired();
@@ -530,17 +583,14 @@ bool ServiceWatch::JudgeInstance(Workload& workload, Watched& entry,
   if (seen.sockets == Seen::kListed &&
       std::exchange(instance.closed_port, ports.port) != ports.port)
     context_.journal.Save(instance);
-  // Waiting is of no use if it protects neither an instance nor a rollback.
-  const bool gives_up =
-      ports.HasExpired() && is_current && !DecidesDeployment(state, workload) &&
-      (workload.deploying ||
-       (!workload.service_record.unproven && !MayHaveServing(workload)));
-  if ((seen.health == Seen::kPassed && !ReplacesInstances(state, workload)) ||
-      (!has_ports && MayHaveServing(workload) &&
-       MayListenOnlyAlone(context_.options, workload, service.ports, seen))) {
-    instance.closed_port = 0;
-  } else if (!has_ports && !gives_up) {
-    return true;
+  const Succession succession =
+      JudgeSuccession(service, seen, ports, is_current);
+  if (succession == Succession::kWaits) return true;
+  if (succession == Succession::kIgnoresPorts) instance.closed_port = 0;
+  if (is_current && !ports.waived.empty()) {
+    workload.service_record.waived.insert(ports.waived.begin(),
+                                          ports.waived.end());
+    context_.Save(workload);
   }
   if (instance.closed_port != 0)
     context_.Record(
@@ -556,9 +606,10 @@ void ServiceWatch::Store(Workload& workload, const ServiceVerdict& verdict) {
   const auto before =
       std::tuple(record.unproven, record.failure, record.failure_text);
   const bool serves = verdict.state == ServiceVerdict::kServing;
-  // The instances store their own crashes and failed checks.
+  // The instances store their own crashes, failed checks and roles.
   if (serves ||
-      (verdict.state == ServiceVerdict::kFailed && !verdict.text.empty())) {
+      (verdict.state == ServiceVerdict::kFailed && !verdict.text.empty() &&
+       verdict.cause != ServiceCause::kNoPrimary)) {
     record.failure = verdict.cause;
     record.failure_text = verdict.text;
   }
@@ -567,8 +618,10 @@ void ServiceWatch::Store(Workload& workload, const ServiceVerdict& verdict) {
                            ? workload.active->instances > 0
                            : workload.instances.Live(Config::kCurrent) > 0;
   if (serves && has_run && !workload.deploying &&
-      std::exchange(record.unproven, false))
+      std::exchange(record.unproven, false)) {
+    record.waived.insert(verdict.waived.begin(), verdict.waived.end());
     ReconfigureInstances(context_, workload);
+  }
   // The host of an instance that has crashed may fall silent afterwards.
   if (verdict.cause == ServiceCause::kCrashing &&
       HoldsDeployment(context_.state, workload))

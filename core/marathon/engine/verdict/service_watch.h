@@ -21,7 +21,6 @@
 
 namespace quorate::marathon {
 
-class Projects;
 class RouteWatch;
 class Tracker;
 
@@ -33,13 +32,11 @@ class ServiceWatch {
   using OnExpired = std::function<void(Workload&, const ServiceVerdict&)>;
 
   ServiceWatch(Context& context, CallQueue& calls, Tracker& tracker,
-               const RouteWatch& routes, const Projects& projects,
-               OnExpired on_expired)
+               const RouteWatch& routes, OnExpired on_expired)
       : context_(context),
         calls_(calls),
         tracker_(tracker),
         routes_(routes),
-        projects_(projects),
         on_expired_(std::move(on_expired)) {}
 
   // No value for an app, a pod or a one-shot service.
@@ -113,7 +110,6 @@ class ServiceWatch {
   CallQueue& calls_;
   Tracker& tracker_;
   const RouteWatch& routes_;
-  const Projects& projects_;
   const OnExpired on_expired_;
   std::map<std::string, Watched> watched_;  // By workload id.
 };

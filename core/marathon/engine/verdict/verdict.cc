@@ -18,7 +18,7 @@ constexpr io::Duration kTimeForOldProcess = std::chrono::seconds(10);
 // The instances that are asked for their ports may be on dead hosts.
 constexpr io::Duration kTimeForPredecessor = std::chrono::seconds(3);
 constexpr io::Duration kTimeForOtherBalancers = std::chrono::seconds(5);
-constexpr io::Duration kTimeForProbes = std::chrono::seconds(10);
+constexpr io::Duration kTimeForElection = std::chrono::seconds(10);
 constexpr io::Duration kTimeToTakePort = std::chrono::seconds(15);
 constexpr io::Duration kTimeForAnyReport = std::chrono::minutes(1);
 
@@ -29,10 +29,17 @@ ServiceVerdict FailsAfter(std::optional<io::Duration> limit,
   return {ServiceVerdict::kStarting, cause, *limit - waited};
 }
 
-ServiceVerdict PassesAfter(io::Duration limit, const CauseClocks& waited,
+ServiceVerdict Serving() { return {ServiceVerdict::kServing}; }
+
+ServiceVerdict ServingWithout(ServiceCause evidence) {
+  return {.state = ServiceVerdict::kServing, .waived = {evidence}};
+}
+
+// For evidence that the service does not owe, and that is still worth a wait.
+ServiceVerdict WaivedAfter(io::Duration limit, const CauseClocks& waited,
                            ServiceCause cause) {
   return waited[cause] < limit ? FailsAfter(limit, waited[cause], cause)
-                               : ServiceVerdict();
+                               : ServingWithout(cause);
 }
 
 // "port 80" or "ports 80, 443".
@@ -58,9 +65,10 @@ std::optional<io::Duration> TimeToListen(const ServiceObservations& service,
   // A database passes its check on a Unix socket while it loads its data.
   if (has_passed && !service.has_data && !instance.open.empty() &&
       LacksAllOf(service.ports.one_published, instance.open))
-    return std::min(kTimeToSettle,
-                    waited[ServiceCause::kNoPort] + kTimeToFollow);
-  return kTimeToSettle;
+    return std::max(
+        service.start_period,
+        std::min(kTimeToSettle, waited[ServiceCause::kNoPort] + kTimeToFollow));
+  return std::max(service.start_period, kTimeToSettle);
 }
 
 ServiceVerdict AwaitClosedPorts(const ServiceObservations& service,
@@ -103,18 +111,23 @@ ServiceVerdict AwaitFurtherPorts(const ServiceObservations& service,
                                  const InstanceObservation& instance) {
   using enum ServiceCause;
   if (service.awaits_predecessor)
-    return PassesAfter(kTimeForPredecessor, instance.waited, kPortAwaited);
-  const PortSet closed = PortsWithout(service.ports.awaited, instance.open);
-  if (closed.empty()) return {};
-  if (instance.open.empty() && service.ports.needs_a_port &&
-      TimeToListen(service, instance, instance.waited))
-    return AwaitClosedPorts(service, instance, instance.waited, closed);
+    return WaivedAfter(kTimeForPredecessor, instance.waited, kPortAwaited);
   const bool has_started =
       instance.health == InstanceObservation::kPassed ||
       (!instance.open.empty() && *instance.open.begin() < kFirstEphemeralPort);
+  // Other services may call it without saying so, if it must never be away.
+  const bool may_be_called =
+      service.has_callers || (service.starts_first && !has_started);
+  PortSet closed = PortsWithout(service.ports.awaited, instance.open);
+  if (has_started || !may_be_called)
+    closed = PortsWithout(std::move(closed), service.ports.removed);
+  if (closed.empty()) return Serving();
+  if (instance.open.empty() && service.ports.needs_a_port && may_be_called &&
+      TimeToListen(service, instance, instance.waited))
+    return AwaitClosedPorts(service, instance, instance.waited, closed);
   ServiceVerdict verdict =
-      has_started ? PassesAfter(kTimeToFollow, instance.waited, kPortAwaited)
-                  : PassesAfter(kTimeToSettle, instance.waited, kNoPort);
+      has_started ? WaivedAfter(kTimeToFollow, instance.waited, kPortAwaited)
+                  : WaivedAfter(kTimeToSettle, instance.waited, kNoPort);
   verdict.port = *closed.begin();
   return verdict;
 }
@@ -123,6 +136,7 @@ ServiceVerdict AwaitFurtherPorts(const ServiceObservations& service,
 // away or not yet launched does not outweigh those that serve.
 ServiceVerdict JudgeInstances(const ServiceObservations& service) {
   std::optional<ServiceVerdict> worst;
+  std::set<ServiceCause> waived;
   ServiceVerdict absent{ServiceVerdict::kStarting, ServiceCause::kLaunching};
   for (const InstanceObservation& each : service.instances) {
     ServiceVerdict verdict = JudgeProcess(service, each);
@@ -130,8 +144,9 @@ ServiceVerdict JudgeInstances(const ServiceObservations& service) {
     if (each.process == InstanceObservation::kSilent ||
         each.process == InstanceObservation::kLaunching)
       continue;
-    if (ServiceVerdict ports = JudgePorts(service, each);
-        ports.state > verdict.state ||
+    ServiceVerdict ports = JudgePorts(service, each);
+    waived.insert(ports.waived.begin(), ports.waived.end());
+    if (ports.state > verdict.state ||
         (ports.state == verdict.state &&
          verdict.cause == ServiceCause::kMinUptime))
       verdict = std::move(ports);
@@ -139,6 +154,7 @@ ServiceVerdict JudgeInstances(const ServiceObservations& service) {
   }
   if (!worst && service.is_suspended)
     return {ServiceVerdict::kFailed, ServiceCause::kCrashing};
+  if (worst) worst->waived = std::move(waived);
   return worst.value_or(absent);
 }
 
@@ -148,22 +164,41 @@ ServiceVerdict JudgePublishedPorts(const ServiceObservations& service) {
   PortSet open;
   for (const InstanceObservation& each : service.instances) {
     if (each.process != InstanceObservation::kUp) continue;
-    if (each.sockets != InstanceObservation::kListed) return {};
+    if (each.sockets != InstanceObservation::kListed) return Serving();
     open.insert(each.open.begin(), each.open.end());
     if (witness == nullptr || !each.is_old) witness = &each;
   }
-  if (witness == nullptr) return {};
+  if (witness == nullptr) return Serving();
   if (LacksAllOf(service.ports.one_published, open))
     return AwaitClosedPorts(service, *witness, service.waited,
                             service.ports.one_published);
   // A name that has never answered fails no deployment.
   const PortSet closed = PortsWithout(service.ports.named, open);
-  if (closed.empty() || service.is_deploying) return {};
+  if (closed.empty() || service.is_deploying) return Serving();
   ServiceVerdict verdict =
       FailsAfter(kTimeToFollow, service.waited[ServiceCause::kNameUnserved],
                  ServiceCause::kNameUnserved);
   verdict.text = absl::StrCat("a host name leads to ", PortsText(closed),
                               ", on which it does not listen");
+  return verdict;
+}
+
+ServiceVerdict JudgePrimary(const ServiceObservations& service) {
+  using enum ServiceCause;
+  if (service.primary == ServiceObservations::kNeverElected)
+    return WaivedAfter(kTimeForElection, service.waited, kNoPrimary);
+  if (service.primary != ServiceObservations::kLost) return Serving();
+  ServiceVerdict verdict = FailsAfter(
+      service.deadline.value_or(std::max(service.start_period, kTimeToSettle)),
+      service.waited[kNoPrimary], kNoPrimary);
+  // Every election takes a moment, which needs no explanation.
+  if (service.waited[kNoPrimary] < kTimeForElection && !verdict.HasExpired())
+    return verdict;
+  verdict.text = "no replica has become the primary, so none gets requests";
+  verdict.remedy = absl::StrCat(
+      "correct the command of 'x-primary'. If the election needs longer, set "
+      "the label ",
+      kDeployDeadlineLabel);
   return verdict;
 }
 
@@ -190,30 +225,38 @@ ServiceVerdict JudgeRefusals(const ServiceObservations& service) {
         .cause = ServiceCause::kRouteRefused,
         .text = absl::StrCat(each.refusal, " (Reported by ", each.name, ".)")};
   }
-  return {};
+  return Serving();
 }
 
 ServiceVerdict AwaitConfirmation(const ServiceObservations& service) {
   using enum BalancerObservation::State;
-  const auto loading = BalancersThatAre(kLoading, service.balancers);
-  const auto silent = BalancersThatAre(kSilent, service.balancers);
-  const ServiceCause cause = loading.empty() ? ServiceCause::kBalancersSilent
-                                             : ServiceCause::kBalancersLoading;
-  const io::Duration limit =
-      loading.empty() ? kTimeForAnyReport : kTimeToSettle;
-  const io::Duration waited = service.waited[cause];
-  ServiceVerdict verdict{ServiceVerdict::kUnknown, cause,
-                         limit - std::min(limit, waited)};
+  struct Wait {
+    BalancerObservation::State state;
+    ServiceCause cause;
+    io::Duration limit;
+    const char* words;
+  };
+  constexpr Wait kWaits[] = {{kProbing, ServiceCause::kBalancersProbing,
+                              kTimeForAnyReport, "no connection was tried by "},
+                             {kLoading, ServiceCause::kBalancersLoading,
+                              kTimeToSettle, "not yet loaded by "},
+                             {kSilent, ServiceCause::kBalancersSilent,
+                              kTimeForAnyReport, "no report from "}};
+  const Wait& wait = *std::ranges::find_if(kWaits, [&](const Wait& each) {
+    return !BalancersThatAre(each.state, service.balancers).empty();
+  });
+  const auto names = BalancersThatAre(wait.state, service.balancers);
+  const io::Duration waited = service.waited[wait.cause];
+  ServiceVerdict verdict{ServiceVerdict::kUnknown, wait.cause,
+                         wait.limit - std::min(wait.limit, waited)};
   // Every deployment waits for a moment, which needs no explanation.
   if (service.is_deploying && waited < kTimeToFollow) return verdict;
-  verdict.text = absl::StrCat(
-      "no load balancer has confirmed its routes (",
-      loading.empty() ? "no report from " : "not yet loaded by ",
-      absl::StrJoin(loading.empty() ? silent : loading, ", "), ")");
+  verdict.text = absl::StrCat("no load balancer has confirmed its routes (",
+                              wait.words, absl::StrJoin(names, ", "), ")");
   verdict.remedy =
-      loading.empty()
+      wait.state == kSilent
           ? "start marathon-haproxy there, or if it is gone for good, run " +
-                problems::Advice(problems::Remedy::kForgetBalancer, silent[0])
+                problems::Advice(problems::Remedy::kForgetBalancer, names[0])
           : "read the log of marathon-haproxy there";
   return verdict;
 }
@@ -223,7 +266,7 @@ ServiceVerdict AwaitConfirmation(const ServiceObservations& service) {
 ServiceVerdict JudgeBalancers(const ServiceObservations& service) {
   using enum BalancerObservation::State;
   using enum ServiceCause;
-  if (service.balancers.empty()) return {};
+  if (service.balancers.empty()) return Serving();
   const auto any = [&](BalancerObservation::State state) {
     return !BalancersThatAre(state, service.balancers).empty();
   };
@@ -242,18 +285,20 @@ ServiceVerdict JudgeBalancers(const ServiceObservations& service) {
     verdict.task_id = service.instances.front().task_id;
     return verdict;
   }
-  // A load balancer has a limit on its probes, and has loaded the routes.
-  if (any(kProbing) && !any(kConnected))
-    return PassesAfter(kTimeForProbes, service.waited, kBalancersProbing);
-  if (!any(kConnected) && !any(kLoaded)) return AwaitConfirmation(service);
-  if (!any(kLoading) && !any(kProbing) && !any(kCannotConnect)) return {};
-  return PassesAfter(kTimeForOtherBalancers, service.waited, kBalancersProbing);
+  if (!any(kConnected) && (any(kProbing) || !(any(kLoaded) || any(kUnable))))
+    return AwaitConfirmation(service);
+  if ((any(kLoading) || any(kProbing) || any(kCannotConnect)) &&
+      service.waited[kBalancersProbing] < kTimeForOtherBalancers)
+    return FailsAfter(kTimeForOtherBalancers, service.waited[kBalancersProbing],
+                      kBalancersProbing);
+  return any(kUnable) && !any(kConnected) ? ServingWithout(kConnectionUntried)
+                                          : Serving();
 }
 
 // A load balancer takes the port as soon as it is free, so the deployment ends
 // without it.
 ServiceVerdict JudgeTakenPort(const ServiceObservations& service) {
-  if (service.taken_port.empty() || service.is_deploying) return {};
+  if (service.taken_port.empty() || service.is_deploying) return Serving();
   ServiceVerdict verdict =
       FailsAfter(kTimeToTakePort, service.waited[ServiceCause::kPortTaken],
                  ServiceCause::kPortTaken);
@@ -283,7 +328,26 @@ ServiceVerdict JudgeJob(const JobObservation& job) {
       return verdict;
     }
   }
-  return {};
+  return Serving();
+}
+
+// Up to 3.3, a passed health check was enough to stop the predecessor, so a
+// service may need its lock to listen. Only stopping it tells that from a dead
+// port, which then still fails the unproven definition.
+bool MayListenOnlyAlone(const ServiceObservations& service,
+                        const InstanceObservation& instance) {
+  const SuccessionObservations& succession = service.succession;
+  // A program that already listens as before will not open a mistyped port.
+  const bool is_mistyped =
+      succession.requires_new_port &&
+      std::ranges::includes(instance.open, succession.ports_of_predecessor);
+  return succession.may_need_lock &&
+         instance.health == InstanceObservation::kPassed &&
+         instance.sockets == InstanceObservation::kListed && !is_mistyped &&
+         !(std::ranges::includes(
+               instance.open,
+               PortsWithout(service.ports.awaited, service.ports.removed)) &&
+           std::ranges::includes(instance.open, service.ports.required));
 }
 
 }  // namespace
@@ -316,12 +380,13 @@ ServiceVerdict JudgeProcess(const ServiceObservations& service,
     return {ServiceVerdict::kStarting, kCheckPending};
   if (instance.process == Seen::kYoung)
     return {ServiceVerdict::kStarting, kMinUptime};
-  return {};
+  return Serving();
 }
 
 ServiceVerdict JudgePorts(const ServiceObservations& service,
                           const InstanceObservation& instance) {
-  if (instance.sockets == InstanceObservation::kHidden) return {};
+  if (instance.sockets == InstanceObservation::kHidden)
+    return ServingWithout(ServiceCause::kPortsHidden);
   if (instance.sockets == InstanceObservation::kUnanswered)
     return {ServiceVerdict::kUnknown, ServiceCause::kHostSilent};
   PortSet closed = PortsWithout(service.ports.required, instance.open);
@@ -330,15 +395,16 @@ ServiceVerdict JudgePorts(const ServiceObservations& service,
     closed = service.ports.one_of;
   if (!closed.empty())
     return AwaitClosedPorts(service, instance, instance.waited, closed);
-  return instance.replaces ? AwaitFurtherPorts(service, instance)
-                           : ServiceVerdict();
+  return instance.replaces ? AwaitFurtherPorts(service, instance) : Serving();
 }
 
 ServiceVerdict JudgeService(const ServiceObservations& service) {
   if (!service.is_wanted) return JudgeJob(service.job);
+  ServiceVerdict serving = Serving();
   for (const auto judge : {JudgeRefusals, JudgeInstances, JudgePublishedPorts,
-                           JudgeBalancers, JudgeTakenPort}) {
+                           JudgePrimary, JudgeBalancers, JudgeTakenPort}) {
     ServiceVerdict verdict = judge(service);
+    serving.waived.merge(verdict.waived);
     if (verdict.state == ServiceVerdict::kServing) continue;
     // Only an observation ends a failure. A deployment is a new attempt.
     if (verdict.state == ServiceVerdict::kFailed || service.is_deploying ||
@@ -349,14 +415,45 @@ ServiceVerdict JudgeService(const ServiceObservations& service) {
             .cause = service.stored_failure,
             .text = service.stored_text};
   }
-  return {};
+  return serving;
 }
 
-bool AwaitsFirstConnection(const std::vector<BalancerObservation>& balancers) {
+Succession JudgeSuccession(const ServiceObservations& service,
+                           const InstanceObservation& instance,
+                           const ServiceVerdict& ports, bool is_current) {
+  const SuccessionObservations& succession = service.succession;
+  // An added instance withdraws no other, and may be a standby that does not
+  // listen. So its health check alone decides, as it does without verification.
+  if (instance.health == InstanceObservation::kPassed &&
+      !succession.replaces_instances)
+    return Succession::kIgnoresPorts;
+  if (ports.state == ServiceVerdict::kServing) return Succession::kProceeds;
+  if (succession.has_predecessor && MayListenOnlyAlone(service, instance))
+    return Succession::kIgnoresPorts;
+  // Waiting is of no use if it protects neither an instance nor a rollback.
+  const bool gives_up =
+      ports.HasExpired() && is_current && !succession.decides_deployment &&
+      (succession.is_in_step ||
+       (!succession.is_unproven && !succession.has_predecessor));
+  return gives_up ? Succession::kProceeds : Succession::kWaits;
+}
+
+bool HoldsOldInstances(const ServiceObservations& service) {
   using enum BalancerObservation::State;
-  return BalancersThatAre(kConnected, balancers).empty() &&
-         !(BalancersThatAre(kProbing, balancers).empty() &&
-           BalancersThatAre(kCannotConnect, balancers).empty());
+  const auto any = [&](BalancerObservation::State state) {
+    return !BalancersThatAre(state, service.balancers).empty();
+  };
+  // An election may need all replicas to be upgraded, so this wait is short.
+  const bool awaits_election =
+      service.primary >= ServiceObservations::kLost &&
+      service.waited[ServiceCause::kNoPrimary] < kTimeForElection;
+  const bool awaits_connection =
+      !any(kConnected) && (any(kProbing) || any(kCannotConnect));
+  return (awaits_election || awaits_connection) &&
+         JudgeService(service).state != ServiceVerdict::kServing &&
+         std::ranges::none_of(service.instances, [&](const auto& each) {
+           return MayListenOnlyAlone(service, each);
+         });
 }
 
 absl::string_view CodeOf(ServiceVerdict::State state) {
@@ -385,7 +482,10 @@ absl::string_view CodeOf(ServiceCause cause) {
                                     "port_taken",
                                     "job_unverified",
                                     "job_unconfirmed",
-                                    "job_refused"};
+                                    "job_refused",
+                                    "no_primary",
+                                    "ports_hidden",
+                                    "connection_untried"};
   static_assert(std::size(kCodes) ==
                 static_cast<size_t>(ServiceCause::kLast) + 1);
   return kCodes[static_cast<size_t>(cause)];

@@ -3,9 +3,11 @@
 //   const ServiceVerdict verdict = JudgeService(observations);
 //   if (verdict.state == ServiceVerdict::kFailed) ... verdict.text ...
 //
-// Silence is kUnknown, and never becomes kServing or kFailed by waiting. Each
-// cause has its own clock, which runs only while that cause is observed, so an
-// outage or a slow earlier phase uses up no deadline.
+// A verdict is kUnknown until the uptime, the ports and a connection were each
+// observed, or waived for a reason that the verdict names. Silence never
+// becomes kServing or kFailed by waiting. Each cause has its own clock, which
+// runs only while that cause is observed, so an outage or a slow earlier phase
+// uses up no deadline.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_VERDICT_VERDICT_H_
 #define QUORATE_CORE_MARATHON_ENGINE_VERDICT_VERDICT_H_
@@ -13,6 +15,7 @@
 #include <array>
 #include <chrono>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -74,6 +77,7 @@ struct BalancerObservation {
     kLoading,  // Its HAProxy does not have the definition yet.
     kProbing,
     kLoaded,  // It has no connection to try.
+    kUnable,  // Its release, its rights or its limit keep it from trying one.
     kConnected,
     kCannotConnect,
   };
@@ -92,7 +96,27 @@ struct JobObservation {
   io::Duration age = {};  // Since its project was last deployed.
 };
 
+// What decides whether a new instance may take over without its ports.
+struct SuccessionObservations {
+  bool replaces_instances = true;   // Otherwise it is only added.
+  bool has_predecessor = true;      // Another instance may be serving.
+  bool is_in_step = false;          // A deployment waits for it.
+  bool decides_deployment = false;  // Its failure would end that deployment.
+  bool is_unproven = false;
+  // The service has one replica, and two may be unable to listen at once.
+  bool may_need_lock = false;
+  bool requires_new_port = false;  // No earlier configuration had it open.
+  PortSet ports_of_predecessor = {};
+};
+
 struct ServiceObservations {
+  enum Primary {
+    kNoElection,  // It needs none, or its definition is proven already.
+    kElected,
+    kLost,          // Its clients have been served before.
+    kNeverElected,  // The user may have to start the first election.
+  };
+
   std::vector<InstanceObservation> instances;
   // Empty unless the service needs the confirmation of a load balancer.
   std::vector<BalancerObservation> balancers = {};
@@ -115,6 +139,11 @@ struct ServiceObservations {
   ServiceCause stored_failure = ServiceCause::kNone;
   std::string stored_text = {};
   JobObservation job = {};
+  Primary primary = kNoElection;
+  io::Duration start_period = {};  // That of its health check.
+  bool has_callers = true;  // It declares a port, or a service depends on it.
+  bool starts_first = false;
+  SuccessionObservations succession = {};
 };
 
 struct ServiceVerdict {
@@ -126,7 +155,7 @@ struct ServiceVerdict {
     return state == kFailed || time_left == io::Duration::zero();
   }
 
-  State state = kServing;
+  State state = kUnknown;
   ServiceCause cause = ServiceCause::kNone;
   // A wait without this deadline becomes the problem deployment_stuck.
   std::optional<io::Duration> time_left = {};
@@ -135,6 +164,8 @@ struct ServiceVerdict {
   std::string remedy = {};
   std::string task_id = {};  // The instance that shows the cause, if any.
   int port = 0;  // One that it lacks. With kServing, it has been given up.
+  // With kServing, the evidence that it has done without.
+  std::set<ServiceCause> waived = {};
 };
 
 ServiceVerdict JudgeService(const ServiceObservations& service);
@@ -145,8 +176,19 @@ ServiceVerdict JudgeProcess(const ServiceObservations& service,
 ServiceVerdict JudgePorts(const ServiceObservations& service,
                           const InstanceObservation& instance);
 
-// True if load balancers try to connect, and none has succeeded.
-bool AwaitsFirstConnection(const std::vector<BalancerObservation>& balancers);
+enum class Succession {
+  kWaits,
+  kProceeds,      // With the verdict of its ports, which may have given one up.
+  kIgnoresPorts,  // They can be judged only later, if at all.
+};
+// For an instance that awaits its ports, which have the verdict `ports`.
+Succession JudgeSuccession(const ServiceObservations& service,
+                           const InstanceObservation& instance,
+                           const ServiceVerdict& ports, bool is_current);
+
+// True if an upgrade must stop no further instance, because no client could
+// reach a new one yet.
+bool HoldsOldInstances(const ServiceObservations& service);
 
 // The names in the API, such as "failed" and "port_closed".
 absl::string_view CodeOf(ServiceVerdict::State state);

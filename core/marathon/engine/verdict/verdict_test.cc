@@ -30,6 +30,8 @@ std::string Judged(const ServiceObservations& observations) {
   if (verdict.cause != kNone)
     absl::StrAppend(&text, " ", CodeOf(verdict.cause));
   if (verdict.time_left) absl::StrAppend(&text, " ", *verdict.time_left / 1s);
+  for (const ServiceCause each : verdict.waived)
+    absl::StrAppend(&text, " without ", CodeOf(each));
   return text;
 }
 
@@ -103,7 +105,7 @@ TEST(Verdict, PortsOfASuccessor) {
         {"failed no_port",
          {{next(health, {}, After(300s, kNoPort))}, {}, backend}},
         {"starting port_awaited 30", {{next(health, {81}, {})}, {}, backend}},
-        {"serving",
+        {"serving without port_awaited",
          {{next(health, {81}, After(30s, kPortAwaited))}, {}, backend}},
     });
   }
@@ -125,7 +127,8 @@ TEST(Verdict, PublishedPorts) {
       {"starting port_closed 29",
        {{checked}, {}, site, After(1s, kPortClosed, After(99s, kNoPort))}},
       {"serving", {{other, {.open = {80}}}, {}, site}},
-      {"serving", {{{.sockets = Seen::kHidden}}, {}, site}},
+      {"serving without ports_hidden",
+       {{{.sockets = Seen::kHidden}}, {}, site}},
       {"serving", {{{.open = {81}}}, {}, site}},
       {"failed name_unserved",
        {.instances = {{.open = {81}}},
@@ -151,6 +154,66 @@ TEST(Verdict, LoadBalancers) {
       {"unknown balancers_loading 300",
        {{Seen()}, {{Balancer::kLoading, "b", "No."}}}},
   });
+}
+
+TEST(Verdict, WaitingNeverStandsForAConnection) {
+  const Balancer probing{Balancer::kProbing}, unable{Balancer::kUnable};
+  ExpectVerdicts({
+      {"unknown balancers_probing 60", {{Seen()}, {probing}}},
+      {"unknown balancers_probing 0",
+       {{Seen()}, {probing, unable}, {}, After(999s, kBalancersProbing)}},
+      {"serving without connection_untried", {{Seen()}, {unable}}},
+      {"serving", {{Seen()}, {unable, {Balancer::kConnected}}}},
+  });
+  EXPECT_EQ(ServiceVerdict().state, ServiceVerdict::kUnknown);
+}
+
+TEST(Verdict, Primaries) {
+  using enum ServiceObservations::Primary;
+  const auto after = [](io::Duration time, ServiceObservations::Primary state) {
+    return ServiceObservations{.instances = {Seen()},
+                               .waited = After(time, kNoPrimary),
+                               .primary = state};
+  };
+  ExpectVerdicts({
+      {"serving", after(0s, kElected)},
+      {"starting no_primary 290", after(10s, kLost)},
+      {"failed no_primary", after(300s, kLost)},
+      {"starting no_primary 10", after(0s, kNeverElected)},
+      {"serving without no_primary", after(10s, kNeverElected)},
+  });
+  EXPECT_TRUE(HoldsOldInstances(after(9s, kLost)));
+  EXPECT_FALSE(HoldsOldInstances(after(10s, kLost)));
+}
+
+TEST(Verdict, Succession) {
+  using enum Succession;
+  const Seen checked{.health = Seen::kPassed, .replaces = true};
+  const ServiceVerdict open{ServiceVerdict::kServing};
+  const ServiceVerdict closed{ServiceVerdict::kStarting};
+  const ServiceVerdict failed{ServiceVerdict::kFailed};
+  const struct {
+    SuccessionObservations facts;
+    ServiceVerdict ports;
+    Succession expected;
+  } rows[] = {
+      {{}, open, kProceeds},
+      {{}, closed, kWaits},
+      {{}, failed, kWaits},
+      {{.replaces_instances = false}, closed, kIgnoresPorts},
+      {{.may_need_lock = true}, closed, kIgnoresPorts},
+      {{.may_need_lock = true, .requires_new_port = true}, closed, kWaits},
+      {{.is_in_step = true}, failed, kProceeds},
+      {{.is_in_step = true, .decides_deployment = true}, failed, kWaits},
+      {{.has_predecessor = false}, failed, kProceeds},
+      {{.has_predecessor = false, .is_unproven = true}, failed, kWaits},
+  };
+  for (const auto& row : rows)
+    EXPECT_EQ(
+        JudgeSuccession({.ports = {.required = {80}}, .succession = row.facts},
+                        checked, row.ports, /*is_current=*/true),
+        row.expected)
+        << "row " << &row - rows;
 }
 
 TEST(Verdict, Jobs) {

@@ -9,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/mesos.pb.h"
+#include "core/client/causes.h"
 #include "core/marathon/placement/matcher.h"
 #include "core/marathon/spec/problem.h"
 #include "core/marathon/spec/residency.h"
@@ -130,8 +131,11 @@ absl::StatusOr<RunSpecPtr> SpecOfInstance(const std::string& id,
   }
   const RunSpecPtr& active = state.FindWorkload(spec->id)->active;
   if (!active || ReservationShape(*active) != ReservationShape(*spec)) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        spec->id, " is still being created; try again after its deployment"));
+    return client::Because(
+        client::kNotRunningCode,
+        absl::FailedPreconditionError(absl::StrCat(
+            spec->id,
+            " is still being created; try again after its deployment")));
   }
   return active;
 }

@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
-#include "core/marathon/engine/deployments/rollback_target.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/storage/keys.h"
@@ -33,6 +32,15 @@ std::map<std::string, Version> LastUsesOfUploads(const FileStore& files) {
   return uses;
 }
 
+// Null unless the workload still has that definition.
+RunSpecPtr NextRollbackTarget(const State& state, const Workload& workload) {
+  const RevisionTree& tree = state.revisions.at(workload.id);
+  const std::vector<RevisionId> targets = RollbackTargetsOf(tree);
+  if (targets.empty()) return nullptr;
+  const auto found = workload.versions.find(tree.all.at(targets[0]).definition);
+  return found == workload.versions.end() ? nullptr : found->second;
+}
+
 }  // namespace
 
 void FileStore::ForEachKeptDefinition(const AddUser& add) const {
@@ -47,7 +55,7 @@ void FileStore::ForEachKeptDefinition(const AddUser& add) const {
     if (const RunSpecPtr current = state.catalog.FindSpec(id)) {
       add(current, true);
       if (!Mutated(NamedBug("marathon.rollback_loses_files")))
-        add(RollbackTargetOf(workload, *current), true);
+        add(NextRollbackTarget(state, workload), true);
     }
     add(workload.active, true);
     for (const auto& [key, instance] : workload.instances.all())

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/marathon/engine/deployments/definitions.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
@@ -77,6 +78,7 @@ void RejectGrowthWithoutRoom(Context& context, Workload& workload,
     const char* shortage = ShortageFor(context.state, *old, *spec);
     if (shortage == nullptr) continue;
     if (workload.rejection.empty()) {
+      workload.rejection_code = client::kNoRoomCode;
       RejectDefinition(
           context, workload,
           absl::StrCat("its volumes are on ", old->agent->name(),

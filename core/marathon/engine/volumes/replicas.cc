@@ -4,6 +4,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/anonymous_volumes.h"
@@ -153,9 +154,11 @@ absl::Status CheckReplaceable(const Workload& workload, int index) {
         "one take over";
   }
   if (obstacle == nullptr) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat(ReplicaName(workload.id, index), " ", obstacle,
-                   ", or add --force (force=true)"));
+  return client::Because(
+      client::Causes{client::kLosesDataCode, client::kNotRunningCode},
+      absl::FailedPreconditionError(
+          absl::StrCat(ReplicaName(workload.id, index), " ", obstacle,
+                       ", or add --force (force=true)")));
 }
 
 }  // namespace quorate::marathon

@@ -25,6 +25,9 @@ export interface Source {
   status?: string;
   commit?: string;
   runningCommit?: string;
+  /** A newer commit that has not begun. */
+  waitingCommit?: string;
+  paused?: boolean;
   error?: string;
   log?: string;
   fetchError?: string;
@@ -121,6 +124,8 @@ export function SourceCard({ source }: { source: Source }) {
             ["Path", source.path],
             ["Commit", commit && <code>{commit.slice(0, 12)}</code>],
             ["Running commit", runningCommit !== commit && runningCommit?.slice(0, 12)],
+            ["Waiting commit", source.waitingCommit?.slice(0, 12)],
+            ["Commits", source.paused && "are held until the project starts"],
             ["Held at canaries", source.heldServices?.join(", ")],
             ["Webhook", !hold && hookUrl && <code>{hookUrl}</code>],
           ]}
