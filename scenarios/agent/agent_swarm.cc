@@ -34,6 +34,8 @@ sim::Plan DrawAgentPlan(uint64_t seed) {
     plan.Add({knob, Kind::kStrength, random->Below(2) * percent, 0, 100});
   }
   plan.Add({"collect-sandboxes", Kind::kOption, random->Below(2), 0, 1});
+  plan.Add(
+      {"deposed-master-percent", Kind::kStrength, random->Below(20), 0, 100});
   return plan;
 }
 
@@ -102,9 +104,39 @@ class AgentSwarm {
     }
     for (auto i = random_->Below(plan_.at("crashes-in-a-row")); i > 0; --i)
       CrashAtDiskCall(200);
+    if (w_.AwaitRegistered() && plan_.at("deposed-master-percent") > 0 &&
+        Draw("deposed-master-percent"))
+      MeetDeposedMaster();
     if (w_.AwaitRegistered()) return;
     CheckExit();
     world_.Fail("the agent does not register");
+  }
+
+  void StartMaster(uint64_t epoch) {
+    w_.master_process->Kill();
+    w_.script.epoch = epoch;
+    w_.StartMaster();
+  }
+
+  // The agent follows a new leader, restarts, and then finds only the old one.
+  void MeetDeposedMaster() {
+    const uint64_t former = w_.script.epoch;
+    StartMaster(former + 1);
+    if (!w_.RunUntil([&] {
+          return w_.agent() != nullptr && w_.agent()->epoch() > former &&
+                 w_.agent()->registered();
+        }))
+      return;
+    StartMaster(former);
+    outcomes_.OnUnattended(1s);
+    Restart(0s);
+    if (w_.RunUntil(
+            [this] {
+              return w_.agent() != nullptr && w_.agent()->registered();
+            },
+            5s))
+      world_.Fail("the agent follows a deposed master after a restart");
+    StartMaster(former + 1);
   }
 
   // A task ends well before its time limit, or not by itself.

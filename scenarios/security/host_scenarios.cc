@@ -447,6 +447,8 @@ sim::Plan DrawHostPlan(uint64_t seed) {
   plan.Add({"setting-changes", sim::Plan::Kind::kSize, random.Below(3), 0, 3});
   plan.Add({"address-changes", sim::Plan::Kind::kSize, random.Below(3), 0, 3});
   plan.Add({"split-recoveries", sim::Plan::Kind::kSize, random.Below(2), 0, 3});
+  plan.Add(
+      {"leaves-in-rotations", sim::Plan::Kind::kSize, random.Below(3), 0, 3});
   return plan;
 }
 
@@ -514,6 +516,11 @@ JoinedHost* RunHostRound(sim::World& world, const sim::Plan& plan,
     c.AwaitHealthy();
     moved = MoveHost(c, *c.members()[random.Below(c.members().size())]);
   }
+  const uint64_t leaves = plan.at("leaves-in-rotations");
+  JoinedHost* const early =
+      rotates && !recovers && !moved && leaves > 0 && random.Below(3) < leaves
+          ? &c.Add(Role::kMaster)
+          : nullptr;
   JoinedHost& joining = c.NewHost();
   sim::FaultInjector injector(world, c.network(), plan);
   for (JoinedHost* host : c.members()) injector.Add(HostVictim(host, random));
@@ -531,7 +538,14 @@ JoinedHost* RunHostRound(sim::World& world, const sim::Plan& plan,
   if (moved) Readdress(c, *moved);
   if (random.Below(3) < plan.at("setting-changes"))
     BeginRandomChange(c, random);
-  const hosts::Files former_keys = rotates ? RotateKeys(c) : hosts::Files();
+  const auto leave = [&] {
+    if (early == nullptr) return;
+    world.RunFor(random.Between(0s, 30s));
+    c.Remove(*early);
+  };
+  const hosts::Files former_keys =
+      rotates ? RotateKeys(c, leave) : hosts::Files();
+  if (early != nullptr) ExpectKeysWithheld(world, c, *early);
   c.Join(joining,
          c.NewToken(random.Below(3) == 0 ? Role::kAgent : Role::kMaster));
   JoinedHost* leaving = c.members()[random.Below(c.members().size())];
@@ -544,6 +558,7 @@ JoinedHost* RunHostRound(sim::World& world, const sim::Plan& plan,
   if (plan.at("setting-changes") > 0) AwaitSettings(world, c);
   c.AwaitHealthy();
   if (rotates) ExpectKeysReplaced(world, c, former_keys);
+  if (early != nullptr) early->LosePower();
   return leaving;
 }
 

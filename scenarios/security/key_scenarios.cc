@@ -380,13 +380,26 @@ SCENARIO(Keys, AReplacementOutlastsPowerCutsAndARemoval) {
 
 }  // namespace
 
-hosts::Files RotateKeys(JoinedCluster& c) {
+hosts::Files RotateKeys(JoinedCluster& c,
+                        const std::function<void()>& meanwhile) {
   if (c.Masters().empty()) return {};  // The founding has failed.
   hosts::Files former = SharedFilesOf(*c.Masters().front());
   StoreMarker(c, "kept");
   AwaitAnswer(c, {.method = "POST", .target = "/ui/keys"});
+  meanwhile();
   AwaitAnswer(c, {.target = "/ui/keys"}, R"("running":false)");
   return former;
+}
+
+void ExpectKeysWithheld(sim::World& world, JoinedCluster& c,
+                        JoinedHost& removed) {
+  constexpr char kKeyFile[] = "master/secrets.key";
+  if (world.failure() || !absl::StrContains(c.Ask({.target = "/ui/keys"}).body,
+                                            R"("removed_holders":[])"))
+    return;
+  const std::string keys = HostFile(*c.Masters().front(), kKeyFile);
+  EXPECT_NOW(!absl::StrContains(HostFile(removed, kKeyFile),
+                                keys.substr(0, keys.find('\n'))));
 }
 
 void ExpectKeysReplaced(sim::World& world, JoinedCluster& c,

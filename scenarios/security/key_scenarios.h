@@ -4,12 +4,19 @@
 #ifndef QUORATE_SCENARIOS_SECURITY_KEY_SCENARIOS_H_
 #define QUORATE_SCENARIOS_SECURITY_KEY_SCENARIOS_H_
 
+#include <functional>
+
 #include "sim/hosts/joined_cluster.h"
 
 namespace quorate::scenarios {
 
 // Stores a secret, and replaces the keys. Returns a master's former files.
-hosts::Files RotateKeys(sim::JoinedCluster& c);
+hosts::Files RotateKeys(
+    sim::JoinedCluster& c, const std::function<void()>& meanwhile = [] {});
+// Checks that a master that has left lacks the keys, unless it is said to have
+// them.
+void ExpectKeysWithheld(sim::World& world, sim::JoinedCluster& c,
+                        sim::JoinedHost& removed);
 // Checks that no member of a healed cluster accepts or uses any of them.
 void ExpectKeysReplaced(sim::World& world, sim::JoinedCluster& c,
                         const hosts::Files& former);

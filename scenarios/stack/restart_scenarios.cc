@@ -278,6 +278,30 @@ SCENARIO(Restarts, EachInstanceReturnsToTheHostWithItsFiles) {
   }
 }
 
+SCENARIO(Restarts, KeepASlotThatHasOutlastedALowerOne) {
+  KioskSite s(world, /*agents=*/3);
+  if (!s.Deploys("deploy: {replicas: 2}")) return;
+  s.stack.mesos.login = sim::stack::LoginOf("admin");
+  // Scaling stops the youngest instance, which is then that of the first slot.
+  for (const Instance* each : s.stack.instances.Running("/kiosk/web")) {
+    if (!s.kiosk.IdentityOf(*each).starts_with("kiosk-web-1")) continue;
+    REQUIRE_NOW(s.stack.mesos
+                    .Marathon({.method = "DELETE",
+                               .target = "/v2/apps/kiosk/web/tasks/" +
+                                         each->Variable("MESOS_TASK_ID")})
+                    .ok());
+  }
+  world.RunFor(30s);
+  s.kiosk.Run("scale kiosk/web 1");
+  REQUIRE_NOW(s.kiosk.Only("web") != nullptr);
+  const std::string identity = s.kiosk.IdentityOf(*s.kiosk.Only("web"));
+  REQUIRE_NOW(identity.starts_with("kiosk-web-2"));
+  for (const char* line : {"restart kiosk/web", "stop kiosk", "start kiosk"})
+    s.Holds(s.kiosk.Run(line).status.ok(), line);
+  REQUIRE_NOW(s.kiosk.Only("web") != nullptr);
+  EXPECT_NOW(s.kiosk.IdentityOf(*s.kiosk.Only("web")) == identity);
+}
+
 SCENARIO(Restarts, AnInstanceEndsBeforeItsSuccessorStartsWhileTheOthersRun) {
   KioskSite s(world, /*agents=*/2);
   size_t fewest = 0;

@@ -420,6 +420,12 @@ std::string ClusterChecks::Unsettled(MasterNode& leader) {
                                     AccountsOf(agent->id(), agent->total(),
                                                agent->workload())));
     absl::StrAppend(&unsettled, ContainerLeaks(*node, agent->workload()));
+    for (const auto& [id, framework] : cluster.frameworks()) {
+      for (const master::Task& task : framework->unreachable_tasks) {
+        if (task.agent_id() == known->id)
+          absl::StrAppend(&unsettled, task.id(), " is still unreachable; ");
+      }
+    }
   }
   for (Node* node : added_) {
     const std::string pending = node->Unsettled();

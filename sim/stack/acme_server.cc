@@ -30,10 +30,10 @@ class SimulatedAcmeClient final : public marathon::AcmeClient {
     const io::Duration delay =
         // tidy-allow(evaluation-order): the other draw is in NewAccount
         random.Between(std::chrono::seconds(1), std::chrono::seconds(8));
-    order->end = clock.RunAfter(
-        delay,
-        std::bind_front(std::move(done),
-                        server_.on_order(name, ThumbprintOf(account.key))));
+    const auto result = server_.on_order(name, ThumbprintOf(account.key));
+    if (absl::IsDeadlineExceeded(result.status())) return order;
+    order->end =
+        clock.RunAfter(delay, std::bind_front(std::move(done), result));
     return order;
   }
 

@@ -15,7 +15,8 @@ struct AcmeServer {
   // For MarathonOptions::new_acme_backend.
   marathon::AcmeBackend NewBackend(io::Environment& environment);
 
-  // Called when an order begins. The result arrives some seconds later.
+  // Called when an order begins. The result arrives some seconds later, but
+  // DeadlineExceeded leaves the order pending for good.
   std::function<absl::StatusOr<marathon::IssuedCertificate>(
       const std::string& name, const std::string& thumbprint)>
       on_order;

@@ -92,6 +92,8 @@ Plan DrawClusterPlan(uint64_t seed) {
   }
   const uint64_t doublings = io::SeededRandom(seed).Split("journal")->Below(11);
   plan.Add({"journal-kb", Kind::kOption, uint64_t{1} << doublings, 1024, 1024});
+  const uint64_t hangs = io::SeededRandom(seed).Split("hangs")->Below(200);
+  plan.Add({"executors-hang", Kind::kFault, hangs < 60 ? hangs : 0, 0, 10000});
   return plan;
 }
 
@@ -107,7 +109,7 @@ FrameworkOptions FrameworkOptionsOf(const Plan& plan) {
 
 bool NeedsExecutorProcesses(const Plan& plan) {
   return plan.at("executor-slow") != 0 || plan.at("executor-repeats") != 0 ||
-         plan.at("executor-garbage") != 0;
+         plan.at("executor-garbage") != 0 || plan.at("executors-hang") != 0;
 }
 
 }  // namespace quorate::sim

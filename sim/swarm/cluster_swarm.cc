@@ -412,6 +412,16 @@ void ClusterSwarm::AddContainerKinds() {
         cluster_.masters().size() + cluster_.zookeepers().size();
     if (!injector_.Spared(first + i)) agents[i]->containers().KillAny(SIGKILL);
   });
+  // The executors of an agent hang for good, just as that restarts.
+  AddAgentDiskKind("executors-hang", [](AgentNode& agent, io::Random&) {
+    if (!agent.up() || !agent.running() || agent.second_runs()) return;
+    agent.Kill();
+    for (const auto& each : agent.processes()) {
+      if (!each->alive()) continue;
+      each->Pause();
+      agent.world().Took(Fault::kExecutorSlow, each->name());
+    }
+  });
 }
 
 // On an agent whose program, or machine, is down by then.

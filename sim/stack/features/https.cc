@@ -7,6 +7,7 @@
 //   and the name without an address is never ordered.
 // * No load balancer loses a certificate.
 // * A certificate is renewed before it expires.
+// * An order that stays pending for good only delays that.
 // * In the end it is valid, and each other name shows its cause.
 
 #include <algorithm>
@@ -69,7 +70,7 @@ class Https final : public Feature {
               has_failed_read ? Path().Marathon().Program(*balancer) : Path(),
               now() - 1min, !ServesBoth(*balancer)))
         return Fail("a certificate is lost at ", balancer->name());
-      if (!ServesBoth(*balancer)) continue;
+      if (!ServesBoth(*balancer) || IssuedAt(*balancer) <= hung_at_) continue;
       // The order goes through the balancer to which the name leads.
       const Path path = Path().Marathon().Clocks().Program(*balancer).Program(
           stack_.product.balancer);
@@ -88,6 +89,8 @@ class Https final : public Feature {
     }
     // One renewal is judged without faults, however short the run was.
     stack_.world.RunFor(kCertificateLifetime + 5s);
+    if (!stack_.world.RunUntil([&] { return AllServe(); }, 20min))
+      return Fail("the certificate is not renewed after a pending order");
     const json::Value list = AsAdmin({.target = "/v2/quorate/certificates"});
     std::map<std::string, std::string> problems;
     for (const json::Value& each : list["certificates"].items()) {
@@ -137,6 +140,10 @@ class Https final : public Feature {
     if (Breaks("a name is not ordered too often", Path().Clocks(), began_,
                now() < began_ + pauses * 2min))
       Fail(name, " is ordered too often");
+    if (name == kGoodName && earlier == 1 && hangs_) {
+      hung_at_ = now();
+      return absl::DeadlineExceededError("the order stays pending");
+    }
     if (model_->ProofFor(name) != thumbprint || name == kRefusedName ||
         (name == kOnceName && earlier > 0)) {
       return absl::PermissionDeniedError("the order is refused");
@@ -148,6 +155,8 @@ class Https final : public Feature {
 
   const std::shared_ptr<HttpsModel> model_ = stack_.product.balancer.https;
   const io::Instant began_ = now();
+  const bool hangs_ = stack_.world.NewRandom("pending order")->Below(2) == 0;
+  io::Instant hung_at_ = io::Instant::min();
   bool has_served_ = false;
   std::map<std::string, int> orders_;             // By name.
   std::map<std::string, io::Instant> issued_at_;  // By the certificate's text.

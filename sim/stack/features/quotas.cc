@@ -2,9 +2,11 @@
 // the team asks for more. A later operation removes the quota.
 //
 // * As many instances run as the quota allows, and no more.
+// * No run of another team gives way to them.
 // * `mesos why` names the quota, and the rest start once it is gone.
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
 #include "sim/stack/features/admin_feature.h"
 #include "sim/stack/features/features.h"
@@ -65,6 +67,23 @@ class Quotas final : public AdminFeature {
                          members));
   }
 
+  // Returns a preemptible run of another team, or null.
+  const Instance* StartOthersRun() {
+    // Other work may have a cause to stop it.
+    if (stack_.plan.at("second-operator") != 0) return nullptr;
+    const std::string name = absl::StrCat("pay-bystander", ++jobs_);
+    if (!Call("POST /v1/scheduler/iso8601",
+              absl::Substitute(
+                  R"({"name": "$0", "runAsUser": "pay", "disk": 1, )"
+                  R"("command": "sleep 12", "preemptible": true})",
+                  name))
+             .ok())
+      return nullptr;
+    const auto runs = [&] { return stack_.instances.Running(name); };
+    stack_.world.RunUntil([&] { return !runs().empty(); }, 3s);
+    return runs().empty() ? nullptr : runs()[0];
+  }
+
   void Impose(size_t allowed) {
     const io::Instant began = now();
     may_have_quota_ = true;
@@ -74,10 +93,15 @@ class Quotas final : public AdminFeature {
                                   "{replicas: $1, resources: {reservations: "
                                   "{memory: $2M}}}}}",
                                   kImage, kInstances, kMib));
+    const Instance* const run = StartOthersRun();
     if (!Succeeds("deploy /frugal --detach --no-verify --force")) return;
     is_imposed_ = true;
     if (!AwaitCount(kCheck, began, kApp, allowed)) return;
     stack_.world.RunFor(10s);
+    if (run != nullptr && Breaks("a quota stops no run of another team",
+                                 path().Chronos().Clocks(), began,
+                                 run->wait_status.value_or(0) != 0))
+      return Fail(run->app, " is stopped for another team's quota");
     Await(kCheck, began, 0s, [&] {
       const std::string why = Mesos(absl::StrCat("why ", kApp)).output;
       return stack_.instances.Running(kApp).size() == allowed &&
@@ -104,6 +128,7 @@ class Quotas final : public AdminFeature {
         !down.status.ok() && !stack_.instances.Running(kApp).empty();
   }
 
+  int jobs_ = 0;
   int turn_ = 0;  // It selects the API.
   bool may_have_quota_ = false;
   bool is_imposed_ = false;  // The quota and the project are surely stored.

@@ -1,4 +1,4 @@
-// Why a command may fail. Its message states a cause, and that cause must be a
+// Why a command may fail. Its codes state a cause, and that cause must be a
 // fact of the model.
 
 #ifndef QUORATE_SIM_STACK_MODEL_CAUSES_H_
@@ -33,17 +33,21 @@ enum Fact : Facts {
   kNoVersion = 1 << 15,
   kLosesData = 1 << 16,
   kInUse = 1 << 17,
-  kMistake = 1 << 18,    // Its input is wrong on purpose.
-  kNewCommit = 1 << 19,  // The cluster has not fetched it yet.
+  kMistake = 1 << 18,      // Its input is wrong on purpose.
+  kNewCommit = 1 << 19,    // The cluster has not fetched it yet.
+  kServerFault = 1 << 20,  // A fault has hit a server, or the way to one.
 };
 constexpr Facts If(bool holds, Facts facts) { return holds ? facts : 0; }
 std::string NamesOf(Facts facts);
 
 struct Cause {
-  Facts any_of = kFault;    // One of these must hold.
+  Facts any_of = 0;         // One of these must hold.
   bool is_refusal = false;  // The command claims to have changed nothing.
+  // If it names a service or a host, the fact must hold for that one.
+  std::string app;
+  std::string host;
 };
-// The cause that a failed command states.
+// The cause that a failed command states. No fact explains an unknown one.
 Cause CauseOf(const Exit& exit);
 
 }  // namespace quorate::sim::stack::model

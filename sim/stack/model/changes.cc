@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "sim/stack/model/files.h"
+#include "sim/stack/model/history.h"
 #include "sim/stack/model/observation.h"
 
 namespace quorate::sim::stack::model {
@@ -37,6 +38,14 @@ bool KeepsContainers(const Project& project, const std::string& name) {
                   &project.ContainerOf(next.at(name)) ==
                       &project.ContainerOf(project.state.at(name));
          });
+}
+
+// The others lose their data with a warning, as in Docker.
+State WithNamedVolumes(const Project& project, State state) {
+  std::erase_if(state, [&](const auto& each) {
+    return project.ReleaseOf(each.second).storage >= Storage::kImageVolume;
+  });
+  return state;
 }
 
 // Records what the command may do. Returns the facts that bear on it.
@@ -238,6 +247,9 @@ bool Apply(Model& m, Project& project, const Change& change) {
   };
   const Project before = project;
   const bool was_known = project.open_commands == 0;
+  auto predicted_history = project.history.predicted;
+  if (predicted_history && !change.predict(*predicted_history))
+    predicted_history.reset();
   const std::string flags = DrawFlags(m, project, change);
   const Facts facts = Permit(m, project, change, effect);
   project.unverified_job = change.unverified_job;
@@ -248,12 +260,16 @@ bool Apply(Model& m, Project& project, const Change& change) {
   if (m.was_refused) {
     project.possible = before.possible;
     project.open_commands = before.open_commands;
+    project.history.predicted = before.history.predicted;
   } else {
     RecordOutcome(m, project, exit);
   }
   if (exit.held()) CheckCanaries(m, project, exit);
   const bool is_done = exit.status.ok() && !exit.held() && !m.overlaps();
-  if (is_done && was_known) project.Require(effect);
+  if (is_done && was_known) {
+    project.Require(effect);
+    project.history.predicted = std::move(predicted_history);
+  }
   if (m.overlaps() || !Observe(m, project) || !is_done) return false;
   State predicted = project.state;
   effect(predicted);
@@ -262,10 +278,13 @@ bool Apply(Model& m, Project& project, const Change& change) {
                   ToString(project.state), " instead of ", ToString(predicted));
   if (!was_known) return false;
   if (project.DropsMount(before.state, project.state))
-    m.checks.Always("a service leaves its data only when it is told to",
-                    absl::StrContains(flags, "--replace") ||
-                        absl::StrContains(exit.output, "data: "),
-                    exit.output);
+    m.checks.Always(
+        "a service leaves its data only when it is told to",
+        absl::StrContains(flags, "--replace") ||
+            (absl::StrContains(exit.output, "data: ") &&
+             !project.DropsMount(WithNamedVolumes(project, before.state),
+                                 project.state)),
+        exit.output);
   for (const auto& [name, service] : project.state) {
     const bool is_new = !before.state.contains(name) ||
                         &project.ContainerOf(before.state.at(name)) !=
@@ -283,10 +302,6 @@ bool Apply(Model& m, Project& project, const Change& change) {
       CheckOutage(m, project.IdOf(name), exit);
     }
   }
-  // The step knows what has become of the history.
-  project.history = before.history;
-  project.history_is_complete = before.history_is_complete;
-  project.state_is_version = before.state_is_version;
   return true;
 }
 
@@ -299,17 +314,7 @@ bool Deploy(Model& m, Project& project, State file, bool forces) {
   Change change = {
       (project.is_group ? "deploy " : "deploy --remove-orphans ") + path,
       [file](State& state) { state = file; }, Differences(before, file)};
-  std::set<std::string> resized;
-  for (const std::string& name : change.services) {
-    if (!before.contains(name) || !file.contains(name) ||
-        before.at(name).replicas != file.at(name).replicas)
-      resized.insert(name);
-  }
-  for (const auto& [name, service] : file) {
-    if (project.open_commands > 0 && project.file.contains(name) &&
-        project.file.at(name).release == service.release)
-      project.reused.insert(service.release);
-  }
+  change.predict = std::bind_front(PredictFile, std::cref(project), file);
   // A migration that was stopped before it had succeeded is still due.
   if (file.contains(kMigration) && before.contains(kMigration) &&
       std::ranges::any_of(
@@ -325,24 +330,7 @@ bool Deploy(Model& m, Project& project, State file, bool forces) {
   m.Note(absl::StrCat("the file of ", project.name, " has ", ToString(file)));
   if (m.is_authorized()) project.file = file;
   if (was_sound) WatchRequests(m, project, file, change);
-  if (!Apply(m, project, change)) {
-    // A file that only changes replicas also makes a version.
-    if (m.is_authorized() && !resized.empty()) project.ForgetHistory();
-    return false;
-  }
-  if (HaveSameReleases(before, file)) {
-    if (!resized.empty()) project.ForgetHistory();
-    return true;
-  }
-  if (project.state_is_version) {
-    project.history.push_back({before});
-  } else if (!before.empty()) {
-    project.ForgetHistory();
-  }
-  for (Project::Version& version : project.history)
-    version.resized.insert(resized.begin(), resized.end());
-  project.state_is_version = was_sound && !project.is_group;
-  return true;
+  return Apply(m, project, change);
 }
 
 }  // namespace quorate::sim::stack::model

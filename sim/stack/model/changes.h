@@ -4,6 +4,7 @@
 #ifndef QUORATE_SIM_STACK_MODEL_CHANGES_H_
 #define QUORATE_SIM_STACK_MODEL_CHANGES_H_
 
+#include <functional>
 #include <set>
 #include <string>
 
@@ -19,6 +20,10 @@ struct Change {
   bool restarts = false;  // It also replaces the containers that stay the same.
   int unverified_job = 0;
   bool forces = false;
+  // Applies the command to the specification, unless it returns false.
+  std::function<bool(specification::Project&)> predict = [](const auto&) {
+    return false;
+  };
 };
 
 // If these return true, the command has succeeded, no other one was open, and

@@ -13,6 +13,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "sim/report/check_counts.h"
@@ -60,16 +61,36 @@ class Checks {
            !stack_.faults.lasting();
   }
 
-  void OnFault() {
+  // Whether a fault since the last calm may have hit the host at `address`. One
+  // of a server reaches all hosts, and only it counts for the empty address.
+  bool HasFaultAt(const std::string& address) const {
+    return places_.contains("") || places_.contains(address);
+  }
+  // Whether programs have at most restarted or briefly stalled, since before
+  // `time`. That ends no process.
+  bool IsSoundSince(io::Instant time) const {
+    return sound_since_ && *sound_since_ <= time && !stack_.faults.lasting();
+  }
+  io::Instant first_fault() const { return first_fault_; }
+
+  void OnFault(const std::string& address = "", bool is_mild = false) {
     last_fault_ = stack_.world.now();
     if (calm_since_) first_fault_ = last_fault_;
     calm_since_.reset();
+    if (!is_mild) sound_since_.reset();
+    places_.insert(address);
   }
-  void OnRecovered() { calm_since_ = calm_since_.value_or(stack_.world.now()); }
+  void OnRecovered() {
+    calm_since_ = calm_since_.value_or(stack_.world.now());
+    sound_since_ = sound_since_.value_or(*calm_since_);
+    places_.clear();
+  }
 
  private:
   Stack& stack_;
   std::optional<io::Instant> calm_since_;
+  std::optional<io::Instant> sound_since_ = calm_since_;
+  std::set<std::string> places_;
   io::Instant first_fault_;
   io::Instant last_fault_;
 };

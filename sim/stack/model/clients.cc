@@ -33,8 +33,10 @@ void Clients::BeginDeployment(const Project& project, const State& file) {
                   &next = project.ReleaseOf(file.at(name));
     // The replicas elect their primary only after they have started.
     if (old.has_primary || next.has_primary) continue;
-    const bool allows_outage = old.container != next.container &&
-                               project.Remaining(service, file.at(name)) <= 0;
+    const bool allows_outage =
+        old.container != next.container &&
+        !(next.is_misrouted && next.order == "start-first") &&
+        project.Remaining(service, file.at(name)) <= 0;
     if (next.port != 0) clients_.push_back({app, allows_outage, next.port});
     if (!next.host_name.empty())
       clients_.push_back({app, allows_outage, 0, next.host_name});

@@ -48,6 +48,8 @@ void DrawPolicies(Model& m, const Project& project, const std::string& name,
   r.deadline_seconds = has("deadline", 10) ? 240 : 0;
   if (r.is_app) return;
   r.is_bound = m.Knob("steps-ports") != 0 && has("bind address", 10);
+  r.awaits_lost_host =
+      can_overlap && m.Knob("steps-variants") != 0 && has("waits", 20);
   r.parallelism = can_overlap && has("parallelism", 10) ? 2 : 1;
   r.pauses_on_failure = m.Chance(25) && !r.has_canary;
   r.restart = has("limit", 10)

@@ -39,6 +39,7 @@ void Tick(Model& m) {
             : std::nullopt;
   }
   if (tick % 12 != 0) return;
+  m.traffic.CheckTunnelsToLostHost();
   for (const Project& project : m.projects) {
     for (const auto& [name, service] : project.state) {
       m.traffic.CheckServers(project, name);
@@ -148,6 +149,7 @@ void OnStarted(Model& m, const Instance& instance) {
       m.ProjectOf(instance.app).releases.at(instance.revision);
   m.programs.OnStarted(instance, release);
   CheckCause(m, instance);
+  m.traffic.OnStarted(m.ProjectOf(instance.app), instance);
   CheckInputs(m, instance, release);
   if (release.storage == Storage::kNone) return;
   Volume volume = {.name = instance.app,
@@ -182,6 +184,7 @@ void OnEnded(Model& m, const Instance& instance) {
     return;
   }
   m.stack.faults.OnStep(instance.host);
+  m.ambush.OnProcessEnded();
   CheckCause(m, instance);
 }
 

@@ -36,6 +36,41 @@ bool SickenProcess(Model& m) {
   return true;
 }
 
+// Some process fails while no Marathon answers, and another one calls it.
+bool SickenWithoutMarathon(Model& m) {
+  const Instance* const victim = m.AnyProcess();
+  if (victim == nullptr || !m.checks.is_calm() || m.stack.faults.lasting())
+    return false;
+  const Project& project = m.ProjectOf(victim->app);
+  const std::string name = NameOf(victim->app);
+  const Programs::Process sick = m.programs.Of(*victim);
+  Instances::List others = m.programs.Live(victim->app);
+  std::erase_if(others, [&](auto* each) { return each->host == victim->host; });
+  if (others.empty() || project.is_group ||
+      sick.release->storage != Storage::kNone ||
+      sick.release->has_own_addresses || !project.steady.contains(name))
+    return false;
+  constexpr io::Duration kTime = 25s;
+  const io::Instant began = m.now();
+  const Defect defect =
+      sick.release->has_health_check ? Defect::kUnhealthy : Defect::kCrashes;
+  StallMarathons(m, kTime);
+  BeginEpisode(m, {defect, victim->app, victim->host, began, began + kTime});
+  const Instance& caller = *others[0];
+  bool is_avoided = false;
+  for (; !is_avoided && m.now() < began + kTime && !m.stack.world.failure();
+       m.stack.world.RunFor(250ms)) {
+    const auto backends = m.traffic.Resolve(project, caller, name);
+    is_avoided = !backends.contains(sick.address);
+    for (const std::string& each : backends)
+      m.stack.product.remote.kernels.at(caller.host->name()).Call(each);
+  }
+  if (m.checks.HasOnlyFaultAt(began))
+    m.checks.Always("a failed instance is avoided, even without Marathon",
+                    is_avoided, victim->ToString());
+  return true;
+}
+
 // The former primary notices that at the next tick.
 bool SwitchPrimary(Model& m) {
   Instances::List all;
@@ -213,6 +248,12 @@ bool RefuseAlerts(Model& m) {
 
 }  // namespace
 
+void StallMarathons(Model& m, io::Duration time) {
+  m.Note("no Marathon answers" + For(time));
+  for (Node* each : m.stack.product.marathon.instances())
+    m.stack.faults.Stall(*each, time);
+}
+
 bool CrashAnyProcess(Model& m, bool is_agent_sound) {
   const Instance* const process = m.AnyProcess();
   if (process == nullptr || !Kiosk::AgentOf(*process).running() ||
@@ -254,6 +295,7 @@ std::vector<Step> FaultSteps() {
       {"step-crash", 3,
        [](Model& m) { return CrashAnyProcess(m, /*is_agent_sound=*/false); }},
       {"step-sicken", 5, SickenProcess},
+      {"step-sicken-unwatched", 5, SickenWithoutMarathon},
       {"step-switch-primary", 3, SwitchPrimary},
       {"step-restart-program", 4, RestartAProgram},
       {"step-power-off", 2, CutPower},

@@ -48,6 +48,7 @@ std::string LabelsOf(const Project& project, const std::string& name,
     add(!r.host_name.empty(), "HAPROXY_0_VHOST", r.host_name);
     return labels.text;
   }
+  add(r.awaits_lost_host, "QUORATE_LOST_HOST", "wait");
   add(RestartsStartFirst(r), "QUORATE_RESTART_ORDER", "start-first");
   add(!r.host_name.empty(), "traefik.http.routers." + name + ".rule",
       "Host(`" + r.host_name + "`)");
@@ -173,7 +174,8 @@ std::string YamlOfService(const Project& project, const State& file,
   keys.Add(r.has_secret, "secrets: [key",
            r.has_file_secret ? ", {target: own, source: " + name + "}]" : "]");
   keys.Add(r.moves_tag && !r.is_built, "pull_policy: always");
-  ports.Add(r.port != 0, r.is_bound ? "'127.0.0.1:" : "'", r.port, ":80'");
+  ports.Add(r.port != 0, r.is_bound ? "'127.0.0.1:" : "'", r.port,
+            r.is_misrouted && r.host_name.empty() ? ":8000'" : ":80'");
   ports.Add(r.publishes_metrics, "'", project.PortOf(name) + 30, ":",
             kMetricsPort, "'");
   ports.Add(r.has_udp, "'", project.PortOf(name), ":80/udp'");

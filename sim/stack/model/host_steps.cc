@@ -5,7 +5,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/substitute.h"
+#include "core/client/causes.h"
 #include "sim/cluster/agent_disks.h"
+#include "sim/stack/kiosk.h"
 #include "sim/stack/model/phases.h"
 #include "sim/stack/model/steps.h"
 
@@ -38,7 +41,7 @@ Facts PermitMoves(Model& m, const Host* host, bool is_gentle) {
     }),
                 kNoRoom);
     if (is_gentle && facts == 0 && m.checks.is_calm())
-      m.traffic.Plan(project, project.state);
+      m.traffic.Plan(project, project.state, /*is_move=*/true);
     project.steady.clear();
     // Replicas with volumes stay down while their host is drained.
     for (const char* name : kServices)
@@ -49,29 +52,57 @@ Facts PermitMoves(Model& m, const Host* host, bool is_gentle) {
   return facts;
 }
 
-// The host stays drained until the next checkpoint, unless the user cancels.
-bool Drain(Model& m) {
-  if ((m.Obstructions() & kDrained) != 0) return false;
-  const AgentNode& host = m.AnyHost();
-  const bool is_at_once = m.Has("now", 25);
-  const Facts facts = PermitMoves(m, &host, !is_at_once);
-  if (m.is_authorized())
-    m.Obstruct(kDrained, [&m, &host] {
-      // A drain with --now must first have stopped all tasks.
-      m.checks.Await("a drained host can be reactivated", 2min, [&] {
-        const Exit exit = m.Run("drain --reactivate " + host.ip(), kMissing);
-        return absl::StrContains(exit.message, "DRAINING") ? exit.message : "";
-      });
-    });
-  if (is_at_once) m.Run("drain --deactivate " + host.ip(), facts);
-  const bool is_impatient = m.Knob("interrupt-drain") != 0 && m.Chance(50);
-  const std::string flags =
-      is_at_once
-          ? " --now"
-          : absl::StrCat(is_impatient ? " --wait=100ms" : " --wait=60secs",
-                         m.Chance(40) ? " --move_volumes" : "");
-  const Exit exit = m.Run("drain " + host.ip() + flags, facts);
-  if (exit.status.ok()) CheckEmpty(m, host, "a drain exits with 0");
+// A process on the host crashes a few times, and works again.
+void ShakeProcess(Model& m, const Host& host) {
+  for (const auto& [id, process] : m.programs.running) {
+    const Instance* each = process.instance;
+    const std::string app = each->app, container = id;
+    Project& project = m.ProjectOf(app);
+    if (each->host != &host || process.release->is_app ||
+        process.release->storage != Storage::kNone || IsOptional(NameOf(app)) ||
+        !project.steady.contains(NameOf(app)) ||
+        project.ReleaseOf(project.state.at(NameOf(app))).restart ==
+            "on-failure:3")
+      continue;
+    m.Note(each->ToString() + " crashes three times");
+    m.Disturb(app);
+    for (int i = 0;
+         i < 3 && m.checks.is_calm() && m.programs.running.contains(container);
+         ++i) {
+      Kiosk::Crash(*m.programs.running.at(container).instance);
+      m.stack.world.RunFor(3s);
+    }
+    m.stack.world.RunFor(15s);
+    Observe(m, project);
+    return;
+  }
+}
+
+// Returns the run of a new job on the host, or null.
+const Instance* StartRun(Model& m, const Host& host) {
+  const std::string name = absl::StrCat("errand", m.Draw(0, 999999));
+  m.stack.mesos.files["/errand.json"] =
+      absl::Substitute(R"({"name": "$0", "command": "sleep 25", "retries": 0, )"
+                       R"("constraints": [["hostname", "EQUALS", "$1"]]})",
+                       name, host.ip());
+  m.Note("the job " + name + " is deployed");
+  m.stack.mesos.Run("deploy /errand.json");
+  const auto runs = [&] { return m.stack.instances.Running(name); };
+  m.stack.world.RunUntil([&] { return !runs().empty(); }, 3s);
+  m.Obstruct(0, [&m, name] { m.stack.mesos.Run("delete job:" + name); });
+  return runs().empty() ? nullptr : runs()[0];
+}
+
+void CheckEndOfRun(Model& m, const Instance& run) {
+  m.stack.world.RunUntil([&] { return run.ended.has_value(); }, 30s);
+  if (m.checks.IsSoundSince(run.started))
+    m.checks.Always("a gentle drain lets a run end", run.wait_status == 0,
+                    run.ToString());
+}
+
+// The user cancels a drain that goes on, or awaits its end.
+void FollowDrain(Model& m, const Host& host, io::Instant began, Facts facts,
+                 bool is_impatient, bool is_at_once) {
   const std::string report = "/maintenance/drains?agent_id=" + host.ip();
   const json::Value operations = m.AskMaster(report)["operations"];
   for (const json::Value& each : operations.items()) {
@@ -90,12 +121,44 @@ bool Drain(Model& m) {
       const Exit followed = m.stack.mesos.Run("operations follow " + id);
       if (followed.status.ok()) CheckEmpty(m, host, "a drain has ended");
       m.checks.WhenCalm(
-          "a drain ends", exit.began,
+          "a drain ends", began,
           followed.status.ok() ||
-              absl::StrContains(followed.output, "is drained, but"),
+              (followed.codes == std::set<std::string>{client::kNoRoomCode}),
           followed.output);
     }
   }
+}
+
+// The host stays drained until the next checkpoint, unless the user cancels.
+bool Drain(Model& m) {
+  if ((m.Obstructions() & kDrained) != 0) return false;
+  const AgentNode& host = m.AnyHost();
+  const bool is_at_once = m.Has("now", 25);
+  const bool is_quiet = !is_at_once && m.is_authorized() &&
+                        m.checks.is_calm() && !m.stack.faults.lasting();
+  if (is_quiet && m.HasVariant("shaken", 50)) ShakeProcess(m, host);
+  const Instance* const run =
+      is_quiet && m.HasVariant("run", 50) ? StartRun(m, host) : nullptr;
+  const Facts facts = PermitMoves(m, &host, !is_at_once);
+  if (m.is_authorized())
+    m.Obstruct(kDrained, [&m, &host] {
+      // A drain with --now must first have stopped all tasks.
+      m.checks.Await("a drained host can be reactivated", 2min, [&] {
+        const Exit exit = m.Run("drain --reactivate " + host.ip(), kMissing);
+        return exit.codes.contains(client::kDrainingCode) ? exit.message : "";
+      });
+    });
+  if (is_at_once) m.Run("drain --deactivate " + host.ip(), facts);
+  const bool is_impatient = m.Knob("interrupt-drain") != 0 && m.Chance(50);
+  const std::string flags =
+      is_at_once
+          ? " --now"
+          : absl::StrCat(is_impatient ? " --wait=100ms" : " --wait=60secs",
+                         m.Chance(40) ? " --move_volumes" : "");
+  const Exit exit = m.Run("drain " + host.ip() + flags, facts);
+  if (run != nullptr) CheckEndOfRun(m, *run);
+  if (exit.status.ok()) CheckEmpty(m, host, "a drain exits with 0");
+  FollowDrain(m, host, exit.began, facts, is_impatient, is_at_once);
   return true;
 }
 
@@ -160,11 +223,10 @@ void GiveUpData(Model& m, Host& host) {
 
 // What has no backup starts empty.
 void ReplaceLostVolumes(Model& m) {
-  constexpr Facts kAnything = kBlocking & ~kFault;
   m.stack.world.RunFor(15s);  // Marathon reads the list of agents.
   for (const Project& project : m.projects)
     m.Run("volume cancel /" + project.name, kMissing);
-  m.Run("volume restore --lost", kAnything);
+  m.Run("volume restore --lost", FactsOfAll(m) | kNeedsLost | kNoRoom);
   m.checks.Await("a lost volume can be given up", 15min, [&]() -> std::string {
     std::string left;
     const json::Value all = m.Ask("/v2/quorate/volumes");
@@ -175,7 +237,7 @@ void ReplaceLostVolumes(Model& m) {
       if (m.data.volumes.contains(left))
         m.data.volumes.at(left).is_scheduled = false;
       DoubtEntry(m, left);
-      m.Run("volume delete --force " + left, kAnything);
+      m.Run("volume delete --force " + left, FactsOfAll(m) | kNeedsLost);
     }
     return left;
   });
@@ -217,9 +279,11 @@ bool ReplaceHost(Model& m, bool is_dead) {
         });
     m.on_tick = nullptr;
     if (is_dead && *is_exchanged) ReplaceLostVolumes(m);
+    m.dead_hosts.erase(host.ip());
   });
   if (is_dead) {
     m.Note(host.name() + " dies with its disk");
+    m.dead_hosts.insert(host.ip());
     m.stack.faults.PowerOff(host, 10min);
     m.Run("drain --mark_gone --now --leave_volumes " + host.ip(), facts);
     return true;

@@ -1,8 +1,8 @@
 // The user deploys, runs and deletes scheduled jobs.
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
+#include "core/client/causes.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
@@ -54,8 +54,7 @@ bool RunJobByHand(Model& m) {
                     job.last_run >= began - 5s, name);
   // A job does not run twice at once. Only its next start can confirm that
   // cause.
-  if (absl::StrContains(exit.output, "an earlier run was still running") &&
-      !m.stack.faults.lasting()) {
+  if (exit.codes.contains(client::kInUseCode) && !m.stack.faults.lasting()) {
     m.stack.world.RunFor(5s);
     m.checks.WhenCalm("a run is refused only beside another", began - 5s,
                       job.last_run >= began - 5s, name);

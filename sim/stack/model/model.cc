@@ -4,6 +4,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/client/causes.h"
 #include "sim/stack/model/observation.h"
 
 namespace quorate::sim::stack::model {
@@ -164,17 +166,20 @@ Exit Model::Run(const std::string& line, Facts facts,
   if (is_short() && !is_careful_ &&
       ((facts & kBlocking) != 0 || !checks.is_calm()))
     options.interrupt_after = Has("waits", 30) ? 50s : 15s;
+  ambush.Prepare();
   const Exit exit = stack.mesos.Run(line, options);
   step_.Begin(absl::StrCat(
       "exit ", exit.code, ": ",
       exit.message.substr(0, std::min<size_t>(exit.message.find('\n'), 160))));
-  facts |= If(!checks.IsCalmSince(exit.began), kFault);
+  const Cause cause = CauseOf(exit);
+  facts |= If(!checks.IsCalmSince(exit.began), kFault) |
+           If(checks.HasFaultAt(""), kServerFault);
   // A name without a slash may also be a job's.
-  facts |= If(absl::StrContains(exit.output + exit.message,
-                                "To ask only one framework"),
+  facts |= If(exit.codes.contains(quorate::client::kUnavailableCode),
               FactsOfJobs(*this));
+  facts = FactsOfObject(*this, cause, facts);
   last_output = exit.output;
-  was_refused = !exit.status.ok() && CauseOf(exit).is_refusal;
+  was_refused = !exit.status.ok() && cause.is_refusal;
 
   if (was_refused && absl::StrContains(line, " --force"))
     checks.Always("a refusal asks for no flag that was given",
@@ -188,8 +193,9 @@ Exit Model::Run(const std::string& line, Facts facts,
     checks.Always("a user without rights is refused", !exit.status.ok(),
                   exit.command, ": ", exit.output);
   checks.Always("a command succeeds, or states a true cause",
-                exit.status.ok() || (CauseOf(exit).any_of & facts) != 0,
-                exit.command, ": ", exit.message, "\nthe facts are ",
+                exit.status.ok() || (cause.any_of & facts) != 0, exit.command,
+                ": ", exit.message, "\nthe codes are [",
+                absl::StrJoin(exit.codes, " "), "], and the facts ",
                 NamesOf(facts));
   return exit;
 }
@@ -268,7 +274,6 @@ void Model::OnFault(const Host* node, FaultInjector::Report::Effect effect) {
   const std::string place = node == nullptr ? "" : node->ip();
   if (std::exchange(place_of_fault_, place) != place && !checks.is_calm())
     traffic.ForgetLosses();
-  checks.OnFault();
   traffic.EndPlans();
   Product& product = stack.product;
   const auto is_near = [&](const Host* other) {
@@ -278,6 +283,11 @@ void Model::OnFault(const Host* node, FaultInjector::Report::Effect effect) {
       std::ranges::any_of(product.cluster.masters(), is_near);
   const bool hits_all =
       hits_master || std::ranges::any_of(product.marathon.instances(), is_near);
+  const bool hits_server =
+      hits_all || std::ranges::any_of(product.chronos.instances(), is_near) ||
+      std::ranges::none_of(product.nodes, is_near);
+  checks.OnFault(hits_server ? "" : place,
+                 is_restarting_ || ambush.is_striking());
   has_master_failed |= hits_master && !(is_restarting_ && is_careful_);
   const auto is_among = [&](const auto& nodes) {
     return std::ranges::count(nodes, node) > 0;

@@ -11,8 +11,9 @@
 // 5. At a checkpoint, all work has ended, and the API and the hosts show the
 //    model. What the user was promised can be redeemed (phases.h).
 //
-// The model predicts little. It keeps the states that the commands so far may
-// have left, and learns which one it is when the cluster is at rest.
+// It keeps the states that the commands so far may have left, and learns which
+// one it is when the cluster is at rest. A specification predicts the history
+// of each project, and so where a rollback leads (history.h).
 
 #ifndef QUORATE_SIM_STACK_MODEL_MODEL_H_
 #define QUORATE_SIM_STACK_MODEL_MODEL_H_
@@ -27,6 +28,7 @@
 #include <vector>
 
 #include "sim/frameworks/api_client.h"
+#include "sim/stack/model/ambush.h"
 #include "sim/stack/model/causes.h"
 #include "sim/stack/model/clients.h"
 #include "sim/stack/model/data.h"
@@ -91,6 +93,10 @@ class Model {
   }
   // Whether an object gets an attribute that the knob steps-attributes allows.
   bool Has(const std::string& attribute, int percent);
+  // The same for the variants of steps, which need the knob steps-variants.
+  bool HasVariant(const std::string& variant, int percent) {
+    return Knob("steps-variants") != 0 && Has(variant, percent);
+  }
   io::Random& random() { return *random_; }
   Project& AnyProject() { return projects[random_->Below(projects.size())]; }
   AgentNode& AnyHost() { return *OneOf(stack.product.cluster.agents()); }
@@ -155,6 +161,7 @@ class Model {
   Data data;
   Traffic traffic;
   Clients clients{stack, checks, programs};
+  Ambush ambush{*this};
   Followed followed{GitServer(stack)};
   Account account;
   ApiClient client;  // For requests to one particular server.
@@ -165,6 +172,8 @@ class Model {
   json::Value::Array shown_events;
   std::vector<std::pair<Facts, std::function<void()>>> repairs;
   std::set<std::string> out_of_touch;  // Addresses.
+  std::set<std::string>
+      dead_hosts;             // Those whose volumes are yet to be given up.
   io::Instant obstructed_at;  // When an obstruction last began or ended.
   std::string last_output;
   bool was_refused = false;  // The last command claims to have changed nothing.

@@ -8,6 +8,7 @@
 #include "core/json/copy.h"
 #include "core/wire/built_images.h"
 #include "sim/containers/containers.h"
+#include "sim/stack/model/history.h"
 
 namespace quorate::sim::stack::model {
 namespace {
@@ -15,6 +16,12 @@ namespace {
 bool IsFormerCopy(const json::Value& copy) {
   const absl::string_view state = copy["state"].AsString();
   return state == "replaced" || state == "incomplete" || state == "deleted";
+}
+
+// A short deadline was meant for a defect, and may not suffice without it.
+bool IsFaulty(const Project& project, const Service& service) {
+  const int deadline = project.ReleaseOf(service).deadline_seconds;
+  return project.IsDefective(service) || (deadline != 0 && deadline < 60);
 }
 
 int CountLiveHosts(Model& m) {
@@ -70,10 +77,8 @@ void CheckImage(Model& m, const json::Value& definition) {
 }
 
 void CheckVersions(Model& m, const Project& project) {
-  std::vector<State> kept;
   for (const json::Value& version : VersionsOf(m, project)) {
-    const State& state =
-        kept.emplace_back(StateOf(project, version["definitions"]));
+    const State state = StateOf(project, version["definitions"]);
     const bool may_have_worked =
         std::ranges::all_of(state, [&](const auto& each) {
           return project.ContainerOf(each.second).may_have_worked;
@@ -85,14 +90,6 @@ void CheckVersions(Model& m, const Project& project) {
     for (const json::Value& definition : version["definitions"].items())
       CheckImage(m, definition);
   }
-  if (kept.empty() || project.history.empty()) return;
-  const State& previous = project.history.back().state;
-  m.checks.Always("the previous version is kept",
-                  std::ranges::any_of(kept,
-                                      [&](const State& each) {
-                                        return HaveSameReleases(each, previous);
-                                      }),
-                  ToString(previous));
 }
 
 // Only a failure without a successful rollback leaves services halfway. Returns
@@ -188,7 +185,9 @@ bool Observe(Model& m, Project& project) {
       absl::StrJoin(project.possible, " ", [](auto* out, const State& each) {
         *out += ToString(each);
       }));
-  if (m.stack.world.failure() || !ReadOutcomes(m, project)) return false;
+  if (m.stack.world.failure() || !ReadOutcomes(m, project) ||
+      !ReadHistory(m, project, shown))
+    return false;
   project.Learn(shown);
   CheckVersions(m, project);
   CheckLeftovers(m, project);
@@ -199,6 +198,10 @@ bool Observe(Model& m, Project& project) {
 bool NeedsLost(Model& m, const Project& project, const std::string& service) {
   if (CountLiveHosts(m) == std::ssize(m.stack.product.cluster.agents()))
     return false;
+  if (project.MayHave([&](const std::string& name, const Service& each) {
+        return name == service && project.ReleaseOf(each).awaits_lost_host;
+      }))
+    return true;
   if (!project.MayHave([&](const std::string& name, const Service& each) {
         return name == service &&
                (project.ReleaseOf(each).storage != Storage::kNone ||
@@ -242,10 +245,7 @@ Facts FactsOf(Model& m, const Project& project) {
   const bool lacks_chronos = FactsOfJobs(m) != 0;
   project.MayHave([&](const std::string& name, const Service& service) {
     const Release& release = project.ReleaseOf(service);
-    // A short deadline was meant for a defect, and may not suffice without it.
-    const bool is_hasty =
-        release.deadline_seconds != 0 && release.deadline_seconds < 60;
-    facts |= If(project.IsDefective(service) || is_hasty, kDefect) |
+    facts |= If(IsFaulty(project, service), kDefect) |
              If((lacks_balancer &&
                  (release.is_published() || release.publishes_metrics)) ||
                     (lacks_chronos && name == kScheduled),
@@ -271,6 +271,30 @@ Facts FactsOfAll(Model& m) {
       If(m.followed.unsettled_since.has_value(), kDeploying | kNotRunning);
   for (const Project& project : m.projects) facts |= FactsOf(m, project);
   return facts;
+}
+
+Facts FactsOfObject(Model& m, const Cause& cause, Facts facts) {
+  if (!cause.host.empty()) {
+    const auto& lost = m.stack.faults.lasting();
+    const std::vector<AgentNode*>& agents = m.stack.product.cluster.agents();
+    const bool is_elsewhere =
+        lost && lost->node->ip() != cause.host &&
+        std::ranges::count(agents, lost->node) > 0 &&
+        m.stack.product.hosts.Beside(*lost->node).size() == 1;
+    facts &= ~(If(!m.checks.HasFaultAt(cause.host), kFault) |
+               If(is_elsewhere, kNeedsLost));
+    facts |= If(m.dead_hosts.contains(cause.host), kNeedsLost);
+  }
+  const Project& project = m.ProjectOf(cause.app);
+  const std::string name = NameOf(cause.app);
+  if (cause.app != project.IdOf(name) || (cause.any_of & kNotRunning) != 0)
+    return facts;
+  const bool may_fail =
+      project.ailing.contains(name) ||
+      project.MayHave([&](const std::string& id, const Service& each) {
+        return id == name && IsFaulty(project, each);
+      });
+  return facts & ~If(!may_fail, kDefect);
 }
 
 std::string CompareProcesses(Model& m, const Project& project,

@@ -7,6 +7,7 @@
 #include "core/json/copy.h"
 #include "core/master/state/cluster.h"
 #include "sim/stack/model/advice.h"
+#include "sim/stack/model/history.h"
 #include "sim/stack/model/reports.h"
 #include "sim/stack/model/shown_state.h"
 #include "sim/stack/model/steps.h"
@@ -237,7 +238,7 @@ std::string FindIdleSchedule(Model& m, io::Instant since) {
   for (const Project& project : m.projects) {
     const auto job = project.state.find(kScheduled);
     if (job == project.state.end() || job->second.replicas == 0 ||
-        !project.state_is_version)
+        !project.HasWorkedVersion())
       continue;
     if (std::ranges::none_of(m.stack.instances.history(),
                              [&](const Instance& run) {
@@ -358,6 +359,7 @@ void Checkpoint(Model& m) {
     m.checks.Await("the hosts and the routes show the model", kRecoveryTime,
                    [&] { return CompareServices(m, project); });
     Observe(m, project);
+    AwaitLateSuccesses(m, project);
   }
   for (auto& [name, volume] : m.data.volumes) CheckCopies(m, volume);
   CheckFileSecrets(m);

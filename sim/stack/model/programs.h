@@ -5,6 +5,7 @@
 #define QUORATE_SIM_STACK_MODEL_PROGRAMS_H_
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -48,6 +49,8 @@ class Programs {
     bool listens = false;
     io::Instant since;       // The last change of those two.
     io::Instant busy_until;  // The end of its last request.
+    // Those that have had a route to it since its host was lost.
+    std::set<const Instance*> routed_callers;
     // When each of its routes last had a server, or needed none.
     std::map<std::string, io::Instant> served_at;
   };

@@ -73,10 +73,10 @@ bool Project::IsDefective(const State& services) const {
 void Project::Allow(const Effect& effect) {
   for (State next : std::set(possible)) {
     effect(next);
-    earlier_states.insert(next);
     possible.insert(std::move(next));
   }
   may_mix |= ++open_commands > 1;
+  history.predicted.reset();
 }
 
 void Project::Require(const Effect& effect) {
@@ -84,14 +84,6 @@ void Project::Require(const Effect& effect) {
     effect(next);
     possible.insert(std::move(next));
   }
-}
-
-void Project::AllowAnyEarlierState() {
-  for (State earlier : earlier_states) {
-    for (auto& [id, service] : earlier) service.replicas = Service::kAnyCount;
-    possible.insert(std::move(earlier));
-  }
-  may_mix = true;
 }
 
 bool Project::Allows(const State& shown) const {
@@ -115,18 +107,16 @@ bool Project::Allows(const State& shown) const {
 }
 
 void Project::Learn(const State& shown) {
-  if (open_commands > 1 || !HaveSameReleases(state, shown)) ForgetHistory();
-  if (open_commands > 1 || state != shown) stopped.reset();
   state = shown;
   possible = {shown};
-  earlier_states.insert(shown);
   open_commands = 0;
   may_mix = false;
 }
 
-void Project::ForgetHistory() {
-  history.clear();
-  history_is_complete = state_is_version = false;
+bool Project::HasWorkedVersion() const {
+  const specification::Project& rules = history.rules;
+  return open_commands == 0 && rules.current != 0 &&
+         !rules.versions.at(rules.current).is_interrupted;
 }
 
 State StateOf(const Project& project, const json::Value& apps) {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/json/value.h"
+#include "sim/specification/project.h"
 #include "sim/stack/model/causes.h"
 #include "sim/stack/model/release.h"
 
@@ -45,13 +46,21 @@ using State = std::map<std::string, Service>;
 // What a command makes of a state. Applying it again changes nothing.
 using Effect = std::function<void(State&)>;
 
-struct Project {
-  // A version to which a rollback can return.
-  struct Version {
-    State state;
-    std::set<std::string> resized;  // A later file has changed their replicas.
-  };
+// See history.h.
+struct KnownHistory {
+  specification::Project rules;  // As the API has last shown them.
+  // What the commands since then make of them, if only one result is right.
+  std::optional<specification::Project> predicted = specification::Project();
+  // Those commands include a rollback, or one that names a version.
+  bool may_roll_back = false;
+  bool may_name_version = false;
+  // These three are by the number of a revision.
+  std::map<int64_t, int> releases;  // 0 if the API has never shown it.
+  std::set<int64_t> worked;
+  std::set<int64_t> unkept;  // Marathon no longer has its definition.
+};
 
+struct Project {
   std::string IdOf(const std::string& service) const {
     return "/" + name + "/" + service;
   }
@@ -77,12 +86,11 @@ struct Project {
   void Allow(const Effect& effect);
   // The command has surely had its effect.
   void Require(const Effect& effect);
-  // Adds every state that the project has ever had or was asked to have.
-  void AllowAnyEarlierState();
   bool Allows(const State& shown) const;
   // The API has shown this state, and no command can still change it.
   void Learn(const State& shown);
-  void ForgetHistory();
+  // Whether the state is known, and a rollback could return to it.
+  bool HasWorkedVersion() const;
 
   std::string name;
   int first_port = 0;
@@ -105,7 +113,6 @@ struct Project {
   Facts hindrances = 0;
   int comment = 0;  // The file has this number in a comment.
   // Whether each service may end up as in a different one of those states.
-
   bool may_mix = false;
   // The services that commands have changed, and that were not yet seen to run.
   std::set<std::string> changing;
@@ -114,24 +121,12 @@ struct Project {
   // The services that have had an episode since the last checkpoint.
   std::set<std::string> ailing;
 
-  // The versions before `state`, oldest first, as far as the user knows them.
-  std::vector<Version> history;
-  bool history_is_complete = true;
-  bool state_is_version = false;  // A rollback can return to `state`.
-  // The releases that rollbacks have left. Those of a file that was written
-  // while the state was unknown may be in earlier versions too, and never
-  // count.
-  std::set<int> undone;
-  std::set<int> reused;
-  // The replicas before `mesos stop`, if the user knows them.
-  std::optional<State> stopped;
+  KnownHistory history;
 
   // The services whose processes have no cause to start or end, and since when.
   std::map<std::string, io::Instant> steady;
   // The release of the job in a file that cannot be deployed, or 0.
   int unverified_job = 0;
-
-  std::set<State> earlier_states;
 };
 
 // The project's services among the apps or pods of an answer.

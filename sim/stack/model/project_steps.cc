@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/stack/kiosk.h"
+#include "sim/stack/model/history.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
@@ -17,6 +18,18 @@ Facts UnlessDeployed(const Project& project, const std::string& name = "") {
                                                       : !each.contains(name);
                                 }),
             kMissing);
+}
+
+using Command = std::function<int(specification::Project&)>;
+
+// `command` is the same as `change`, in the specification.
+Change Predicted(Change change, Command command) {
+  change.predict = [command =
+                        std::move(command)](specification::Project& rules) {
+    command(rules);
+    return true;
+  };
+  return change;
 }
 
 // Some releases fail from their start, and others only for a time.
@@ -46,6 +59,35 @@ bool DeployEdit(Model& m, const char* optional, int defect_percent,
   edited.is_built |= builds && edited.storage != Storage::kImageVolume;
   if (optional == kMigration || optional == kGlobal) name = optional;
   if (m.Chance(defect_percent)) Spoil(m, project, file, name);
+  const bool stays = optional == kScheduled && m.HasVariant("stays", 60);
+  edited.pauses_on_failure |= stays && !edited.has_canary;
+  Deploy(m, project, file);
+  // The user looks away until the job has been due.
+  if (stays && project.unverified_job != 0) m.stack.world.RunFor(kPeriod + 15s);
+  return true;
+}
+
+// The published port of a new version leads to a port that the program lacks.
+bool MistypePort(Model& m) {
+  Project& project = m.AnyProject();
+  const std::string name = m.AnyService(project);
+  State file = project.state;
+  if (project.is_group || IsOptional(name) || project.open_commands > 0 ||
+      !file.contains(name) || project.IsDefective(file.at(name)))
+    return false;
+  Release release = project.ReleaseOf(file.at(name));
+  if (release.port == 0 || release.storage != Storage::kNone) return false;
+  CompleteFile(m, project, file);
+  release.container = ++m.last_release;
+  release.written_at = m.now();
+  release.is_misrouted = release.has_health_check = true;
+  release.may_have_worked = release.has_udp = release.publishes_metrics =
+      release.has_canary = false;
+  release.host_name = "";
+  release.order = "start-first";
+  if (m.is_short()) release.deadline_seconds = 15;
+  project.releases[release.container] = release;
+  file[name] = {release.container, m.Chance(70) ? 1 : file.at(name).replicas};
   Deploy(m, project, file);
   return true;
 }
@@ -76,7 +118,7 @@ bool DeployAgain(Model& m) {
   CompleteFile(m, project, file);
   project.comment += m.Draw(0, 2);
   const io::Instant began = m.now();
-  if (!Deploy(m, project, file) || !project.state_is_version) return true;
+  if (!Deploy(m, project, file) || !project.HasWorkedVersion()) return true;
   const Exit exit = m.Run("files " + project.name);
   m.checks.WhenCalm(
       "a project has the files of its last deployment", began,
@@ -91,8 +133,8 @@ bool PrintFiles(Model& m) {
   Project& project = m.AnyProject();
   if (project.is_group) return false;
   if (project.open_commands > 0 || project.state.empty()) return false;
-  const Exit exit =
-      m.Run("files " + project.name, If(!project.state_is_version, kNoVersion));
+  const Exit exit = m.Run("files " + project.name,
+                          If(!project.HasWorkedVersion(), kNoVersion));
   if (!exit.status.ok() || absl::StrContains(exit.output, "warning"))
     return true;
   for (const auto& [name, service] : project.state) {
@@ -116,12 +158,13 @@ bool Scale(Model& m) {
       count = std::min(count, 1);
   }
   Apply(m, project,
-        {absl::StrCat("scale ", project.IdOf(name), " ", count),
-         [=](State& state) {
-           if (state.contains(name)) state[name].replicas = count;
-         },
-         {name},
-         UnlessDeployed(project, name)});
+        Predicted({absl::StrCat("scale ", project.IdOf(name), " ", count),
+                   [=](State& state) {
+                     if (state.contains(name)) state[name].replicas = count;
+                   },
+                   {name},
+                   UnlessDeployed(project, name)},
+                  [=](auto& rules) { return rules.Scale(name, count); }));
   return true;
 }
 
@@ -152,12 +195,16 @@ bool Restart(Model& m) {
     if (!project.is_group && state.contains(name) && state[name].replicas == 0)
       state[name].replicas = Service::kAnyCount;
   };
-  if (!Apply(m, project,
-             {(may_pull ? "restart --no-pull " : "restart ") +
-                  (name.empty() ? project.name : project.IdOf(name)),
-              starts_stopped, names, UnlessDeployed(project, name),
-              /*restarts=*/true}))
-    return true;
+  Change change = {(may_pull ? "restart --no-pull " : "restart ") +
+                       (name.empty() ? project.name : project.IdOf(name)),
+                   starts_stopped, names, UnlessDeployed(project, name),
+                   /*restarts=*/true};
+  // A pod is restarted by an edit of its labels.
+  change.predict = [&](const specification::Project& rules) {
+    return !project.pods.contains(name) &&
+           !(rules.Has(name) && rules.services.at(name).replicas == 0);
+  };
+  if (!Apply(m, project, change)) return true;
   const Instances::List after = m.programs.Live(before[0]->app);
   if (is_in_place && before.size() == 1 && after.size() == 1 &&
       after[0]->host == before[0]->host)
@@ -176,18 +223,14 @@ bool Restart(Model& m) {
 bool Stop(Model& m) {
   Project& project = m.AnyProject();
   if (project.is_group) return false;
-  const State before = project.state;
-  const bool ran = std::ranges::all_of(
-      before, [](const auto& each) { return each.second.replicas > 0; });
-  if (before.empty()) return false;
-  if (Apply(m, project,
-            {"stop " + project.name,
-             [](State& state) {
-               for (auto& each : state) each.second.replicas = 0;
-             },
-             AllServices(), UnlessDeployed(project)}) &&
-      ran)
-    project.stopped = before;
+  if (project.state.empty()) return false;
+  Apply(m, project,
+        Predicted({"stop " + project.name,
+                   [](State& state) {
+                     for (auto& each : state) each.second.replicas = 0;
+                   },
+                   AllServices(), UnlessDeployed(project)},
+                  &specification::Project::Stop));
   return true;
 }
 
@@ -199,32 +242,28 @@ bool Start(Model& m) {
         return each.second.replicas == 0;
       }))
     return false;
-  const std::optional<State> stopped =
-      is_known ? project.stopped : std::nullopt;
+  specification::Project rules = project.history.rules;
+  // A migration counts as running, and may be all that does.
+  rules.Delete(kMigration);
+  const bool may_be_refused = rules.Start() != specification::kSucceeded;
   Apply(m, project,
-        {"start " + project.name,
-         [=](State& state) {
-           for (auto& [name, service] : state) {
-             if (service.replicas != 0) continue;
-             service.replicas = stopped && stopped->contains(name)
-                                    ? stopped->at(name).replicas
-                                    : Service::kAnyCount;
-           }
-         },
-         AllServices(), If(!stopped, kMissing)});
+        Predicted({"start " + project.name,
+                   [is_known, started = StateOf(rules)](State& state) {
+                     for (auto& [name, service] : state) {
+                       if (service.replicas != 0) continue;
+                       service.replicas = is_known ? started.at(name).replicas
+                                                   : Service::kAnyCount;
+                     }
+                   },
+                   AllServices(), If(!is_known || may_be_refused, kMissing)},
+                  &specification::Project::Start));
   return true;
 }
 
-bool TakeDown(Model& m) {
+bool TakeAnyDown(Model& m) {
   Project& project = m.AnyProject();
-  if (project.is_group) return false;
-  if (project.state.empty()) return false;
-  if (Apply(m, project,
-            {"down " + project.name, [](State& state) { state.clear(); },
-             AllServices(), UnlessDeployed(project)})) {
-    project.ForgetHistory();
-    project.history_is_complete = true;
-  }
+  if (project.is_group || project.state.empty()) return false;
+  TakeDown(m, project);
   return true;
 }
 
@@ -247,11 +286,11 @@ bool DeleteService(Model& m) {
   }
   const bool is_deleted =
       Apply(m, project,
-            {"delete " + project.IdOf(name),
-             [=](State& state) { state.erase(name); },
-             {name},
-             UnlessDeployed(project, name) | If(is_needed, kInUse)});
-  if (m.is_authorized()) project.ForgetHistory();
+            Predicted({"delete " + project.IdOf(name),
+                       [=](State& state) { state.erase(name); },
+                       {name},
+                       UnlessDeployed(project, name) | If(is_needed, kInUse)},
+                      [=](auto& rules) { return rules.Delete(name); }));
   if (is_deleted && project.is_group && name == "db" && before.contains(name) &&
       m.Chance(50)) {
     const Service restored = {before.at(name).release, Service::kAnyCount};
@@ -282,131 +321,80 @@ bool Cancel(Model& m) {
   return true;
 }
 
-// A rollback has succeeded from the state `before`.
-void CheckRollback(Model& m, Project& project, const State& before) {
-  for (const auto& [name, service] : project.state) {
-    m.checks.Always("a rollback goes further back",
-                    !project.undone.contains(service.release) ||
-                        project.reused.contains(service.release),
-                    ToString(before), " becomes ", ToString(project.state));
-    if (before.contains(name) && before.at(name).release > service.release)
-      project.undone.insert(before.at(name).release);
+// Rolls back to where `command` leads in the specification.
+void RollBack(Model& m, Project& project, const std::string& words,
+              const Command& command, bool names_version = false) {
+  KnownHistory& history = project.history;
+  specification::Project rules = history.rules;
+  const bool is_refused = command(rules) != specification::kSucceeded;
+  const bool is_known = project.open_commands == 0;
+  const State target = StateOf(rules);
+  Change change = {"rollback " + words, [](State&) {}, AllServices(),
+                   kNoVersion | UnlessDeployed(project)};
+  if (is_known && (is_refused || !IsRestorable(project, rules))) {
+    const Exit exit =
+        m.Run(change.line, change.facts | kMissing | FactsOf(m, project));
+    return m.checks.Always("a rollback needs an earlier version",
+                           !exit.status.ok(), exit.output);
   }
-}
-
-// A rollback may take a service from its volume.
-Facts FactsOfRollback(const Project& project) {
-  Facts facts = 0;
+  if (m.is_authorized()) {
+    history.may_roll_back = true;
+    history.may_name_version |= names_version;
+    if (!is_known) AllowRollback(project);
+  }
+  if (is_known) {
+    change = Predicted({change.line, [target](State& state) { state = target; },
+                        Differences(project.state, target)},
+                       command);
+  } else {
+    change.facts |= kMissing;
+  }
+  // A rollback may take a service from its volume.
   for (const State& from : project.possible) {
-    for (const State& to : project.earlier_states)
-      facts |= If(project.DropsMount(from, to), kLosesData);
+    for (const State& to : is_known ? std::set{target} : project.possible)
+      change.facts |= If(project.DropsMount(from, to), kLosesData);
   }
-  return facts;
+  Apply(m, project, change);
 }
 
-// Rolls back to a version that the user cannot predict.
-void RollBackBlindly(Model& m, Project& project, const std::string& subject) {
-  const State before = project.state;
-  if (m.is_authorized()) project.AllowAnyEarlierState();
-  const bool has_succeeded =
-      Apply(m, project,
-            {"rollback " + subject, [](State&) {}, AllServices(),
-             kNoVersion | kMissing | FactsOfRollback(project)});
-  if (m.is_authorized()) project.ForgetHistory();
-  if (has_succeeded) CheckRollback(m, project, before);
-}
-
-// Rolls back to `target`, and drops the versions that this undoes.
-void RollBackTo(Model& m, Project& project, const std::string& subject,
-                State target) {
-  const State before = project.state;
-  for (auto& [name, service] : target) {
-    // Each replica can get its own copy of an image's volume.
-    const Release& release = project.ReleaseOf(service);
-    if (IsSingle(name, release) &&
-        (release.storage != Storage::kImageVolume || release.has_canary))
-      service.replicas = std::min(service.replicas, 1);
-  }
-
-  if (!Apply(m, project,
-             {"rollback " + subject, [target](State& state) { state = target; },
-              Differences(before, target),
-              If(project.DropsMount(before, target), kLosesData)}))
-    return;
-  CheckRollback(m, project, before);
-  std::vector<Project::Version>& history = project.history;
-  const auto is_undone = [&](const Project::Version& version) {
-    return std::ranges::any_of(version.state, [&](const auto& each) {
-      return target.contains(each.first) &&
-             each.second.release > target.at(each.first).release;
-    });
-  };
-  for (; !history.empty() && is_undone(history.back()); history.pop_back()) {
-    // Another service can still return to its release in that version.
-    if (Differences(history.back().state, target).size() > 1 &&
-        subject != project.name)
-      return project.ForgetHistory();
-  }
-  if (history.empty() || !HaveSameReleases(history.back().state, target))
-    return;
-  // A version that differs only in its replicas is one of its own.
-  if (subject != project.name && !history.back().resized.empty())
-    return project.ForgetHistory();
-  history.pop_back();
-}
-
-bool KnowsHistory(Model& m, Project& project) {
-  return (FactsOf(m, project) & (kDeploying | kDefect | kNotRunning)) == 0 &&
-         project.state_is_version &&
-         std::ranges::all_of(project.state, [](const auto& each) {
-           return each.second.replicas > 0;
-         });
-}
-
-// Services keep their replicas, unless a file has changed them since.
 bool RollBackProject(Model& m) {
   Project& project = m.AnyProject();
   if (project.is_group) return false;
-  const bool knows = KnowsHistory(m, project);
-  if (knows && project.history.empty() && project.history_is_complete) {
-    const Exit exit =
-        m.Run("rollback " + project.name, kNoVersion | UnlessDeployed(project));
-    m.checks.Always("a rollback needs an earlier version", !exit.status.ok(),
-                    exit.output);
-    return true;
-  }
-  if (!knows || project.history.empty()) {
-    RollBackBlindly(m, project, project.name);
-    return true;
-  }
-  auto [target, resized] = project.history.back();
-  for (auto& [name, service] : target) {
-    service.replicas = resized.contains(name) || !project.state.contains(name)
-                           ? Service::kAnyCount
-                           : project.state.at(name).replicas;
-  }
-  RollBackTo(m, project, project.name, target);
+  RollBack(m, project, project.name,
+           [](auto& rules) { return rules.RollBack(); });
   return true;
 }
 
 bool RollBackService(Model& m) {
   Project& project = m.AnyProject();
   const std::string name = m.AnyService(project);
-  if (name.empty()) return false;
-  State target;
-  if (KnowsHistory(m, project) && project.state.contains(name)) {
-    for (const Project::Version& version : project.history) {
-      if (!version.state.contains(name)) {
-        target.clear();
-      } else if (version.state.at(name).release !=
-                 project.state.at(name).release) {
-        target = project.state;
-        target[name].release = version.state.at(name).release;
-      }
-    }
+  if (!name.empty()) UndoUpgrade(m, project, project.IdOf(name));
+  return !name.empty();
+}
+
+// The user writes a service anew, with any storage, and takes that back.
+bool Regret(Model& m) {
+  Project& project = m.AnyProject();
+  if (project.is_group || project.open_commands > 0) return false;
+  State file = project.state;
+  const std::string name = m.OneOf<std::string>({"api", "db", "web"});
+  if (file.erase(name) == 0) return false;
+  // The storage is drawn as that of a database.
+  State other;
+  const int number = Renew(m, project, other, "db").container;
+  file[name] = other.at("db");
+  Release& release = project.releases.at(number);
+  release.port = release.host_port = 0;
+  release.host_name = "";
+  release.is_bound = false;
+  CompleteFile(m, project, file);
+  if (!Deploy(m, project, file)) return true;
+  if (m.Chance(50)) {
+    UndoUpgrade(m, project, project.IdOf(name));
+  } else {
+    RollBack(m, project, project.name,
+             [](auto& rules) { return rules.RollBack(); });
   }
-  target.empty() ? RollBackBlindly(m, project, project.IdOf(name))
-                 : RollBackTo(m, project, project.IdOf(name), target);
   return true;
 }
 
@@ -419,21 +407,23 @@ bool RollBackToNamedVersion(Model& m) {
            project.IsDefective(StateOf(project, each["definitions"]));
   });
   if (versions.size() < 2) return false;
-  const json::Value version = m.OneOf(versions);
-  State target = StateOf(project, version["definitions"]);
-  for (auto& [name, service] : target) service.replicas = Service::kAnyCount;
-  project.may_mix = true;
-  project.undone.clear();
-  Apply(
-      m, project,
-      {absl::StrCat("rollback ", project.name, " ", version["version"].AsInt()),
-       [target](State& state) { state = target; }, AllServices(),
-       FactsOfRollback(project) | UnlessDeployed(project)});
-  if (m.is_authorized()) project.ForgetHistory();
+  const int64_t number = m.OneOf(versions)["version"].AsInt();
+  RollBack(
+      m, project, absl::StrCat(project.name, " ", number),
+      [number](auto& rules) { return rules.RollBackTo(number); },
+      /*names_version=*/true);
   return true;
 }
 
 }  // namespace
+
+bool TakeDown(Model& m, Project& project) {
+  return Apply(
+      m, project,
+      Predicted({"down " + project.name, [](State& state) { state.clear(); },
+                 AllServices(), UnlessDeployed(project)},
+                &specification::Project::Down));
+}
 
 bool PromoteCanaries(Model& m, Project& project) {
   if (m.Knob("canaries") == 0) return false;
@@ -449,7 +439,8 @@ bool PromoteCanaries(Model& m, Project& project) {
 }
 
 void UndoUpgrade(Model& m, Project& project, const std::string& id) {
-  RollBackBlindly(m, project, id);
+  RollBack(m, project, id,
+           [name = NameOf(id)](auto& rules) { return rules.RollBack(name); });
 }
 
 void RedeemVersion(Model& m) {
@@ -465,13 +456,15 @@ std::vector<Step> ProjectSteps() {
       {"step-restart", 2, Restart},
       {"step-stop", 1, Stop},
       {"step-start", 6, Start},
-      {"step-down", 1, TakeDown},
+      {"step-down", 1, TakeAnyDown},
       {"step-cancel", 10, Cancel},
       {"step-roll-back", 4, RollBackProject},
       {"step-roll-back-service", 3, RollBackService},
       {"step-roll-back-to", 1, RollBackToNamedVersion},
       {"step-project-job", 3,
-       [](Model& m) { return DeployEdit(m, kScheduled, 30); }},
+       [](Model& m) {
+         return DeployEdit(m, kScheduled, 30 + 30 * m.Knob("steps-variants"));
+       }},
       {"step-deploy-again", 3, DeployAgain},
       {"step-files", 2, PrintFiles},
       {"step-build", 3,
@@ -480,6 +473,8 @@ std::vector<Step> ProjectSteps() {
        [](Model& m) { return DeployEdit(m, kMigration, 40); }},
       {"step-global", 2, [](Model& m) { return DeployEdit(m, kGlobal, 25); }},
       {"step-edit-policy", 2, EditPolicy},
+      {"step-mistype-port", 3, MistypePort},
+      {"step-regret", 3, Regret},
       {"step-delete", 2, DeleteService},
       {"step-promote", 10,
        [](Model& m) { return PromoteCanaries(m, m.AnyProject()); }}};

@@ -102,8 +102,10 @@ struct Release {
   // A change of these applies to the running containers of a Compose service.
   int port = 0;
   std::string host_name;
-  bool is_misrouted = false;  // The host name leads to a port that it lacks.
-  bool is_bound = false;      // `port` is open on one address only.
+  // Its host name, or else `port`, leads to a port that it lacks.
+  bool is_misrouted = false;
+  bool awaits_lost_host = false;  // It must not run twice.
+  bool is_bound = false;          // `port` is open on one address only.
   std::string restart;
   std::string order;
   int parallelism = 1;

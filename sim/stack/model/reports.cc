@@ -246,7 +246,7 @@ std::string CompareLists(Model& m) {
   }
   for (const Project& project : m.projects) {
     const bool has_job = project.state.contains(kScheduled);
-    if ((project.state.empty() || project.state_is_version) &&
+    if ((project.state.empty() || project.HasWorkedVersion()) &&
         has_job != absl::StrContains(jobs, project.JobName()))
       return "Chronos is wrong about " + project.JobName();
   }

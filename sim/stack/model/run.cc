@@ -145,6 +145,9 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
   add({"steps-file-secrets", Kind::kOption,
        random.Split("file secrets")->Below(6) / 5, 0, 1});
   add({"steps-advice", Kind::kOption, random.Split("advice")->Below(2), 0, 1});
+  add({"steps-ambush", Kind::kOption, 30 * random.Split("ambush")->Below(3), 0,
+       100});
+  add({"steps-variants", Kind::kOption, 1, 0, 1});
   add({"steps-freeze", Kind::kOption, 1, 0, 1});
   add({"steps-ports", Kind::kOption, 1, 0, 1});
   add({"steps-projects", Kind::kOption, 1 + random.Below(4) / 3, 1, 2});

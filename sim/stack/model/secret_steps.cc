@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/json/copy.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
@@ -57,6 +59,36 @@ bool ReplaceSecret(Model& m) {
   return true;
 }
 
+bool IsUsed(const Project& project) {
+  return project.open_commands == 0 &&
+         std::ranges::any_of(project.state, [&](const auto& each) {
+           return project.ReleaseOf(each.second).has_secret;
+         });
+}
+
+// The UI leaves it to the master to find out whether a secret is in use.
+bool PurgeUsedSecret(Model& m) {
+  const Project& project = m.AnyProject();
+  const Secret& secret = m.secrets.at(project.name);
+  if (!IsUsed(project) || secret.current == 0 || !secret.is_known ||
+      m.stack.faults.lasting())
+    return false;
+  if (m.Chance(60)) StallMarathons(m, m.Seconds(5, 20));
+  const std::string name = project.name + "/key";
+  m.Note("DELETE /secrets/" + name);
+  const auto answer = m.stack.mesos.Master(
+      {.method = "DELETE",
+       .target = "/secrets/" + name + "?purge=true&unless_used=true"});
+  // The master may wait longer for Marathon than the user does.
+  if (absl::IsUnavailable(answer.status())) m.stack.world.RunFor(15s);
+  const json::Value all = m.AskMaster("/secrets");
+  m.checks.Always("a secret in use is not purged",
+                  !answer.ok() && (all.is_null() ||
+                                   absl::StrContains(json::ToText(all), name)),
+                  name);
+  return true;
+}
+
 // The secret stays deleted until the next checkpoint.
 bool DeleteSecret(Model& m) {
   const std::string project = m.AnyProject().name;
@@ -66,10 +98,7 @@ bool DeleteSecret(Model& m) {
   const std::string name = project + "/key";
   const Project& users = m.ProjectOf(project);
   const bool forces = m.Chance(60);
-  const bool is_used = users.open_commands == 0 &&
-                       std::ranges::any_of(users.state, [&](const auto& each) {
-                         return users.ReleaseOf(each.second).has_secret;
-                       });
+  const bool is_used = IsUsed(users);
   const bool was_used = std::ranges::any_of(
       users.releases, [](const auto& each) { return each.second.has_secret; });
   const Exit exit = SetValue(
@@ -112,6 +141,7 @@ void CheckFileSecrets(Model& m) {
 
 std::vector<Step> SecretSteps() {
   return {{"step-set-secret", 3, ReplaceSecret},
+          {"step-purge-used-secret", 3, PurgeUsedSecret},
           {"step-delete-secret", 1, DeleteSecret}};
 }
 

@@ -46,6 +46,8 @@ std::vector<Step> ZooKeeperSteps();
 void SkipDays(Model& m);
 
 // The phases use these parts of the steps.
+bool TakeDown(Model& m, Project& project);  // The result is that of Apply.
+void StallMarathons(Model& m, io::Duration time);
 bool PromoteCanaries(Model& m, Project& project);
 // If `is_agent_sound`, the process must return although the cluster is not
 // calm.

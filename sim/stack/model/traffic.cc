@@ -11,6 +11,8 @@ namespace {
 constexpr io::Duration kRequestTime = 5s;
 constexpr io::Duration kTimeToReplace = 15s;
 constexpr io::Duration kMasterFailover = 20s;
+// No host is unreachable that soon after the first fault.
+constexpr io::Duration kTimeOfSuspicion = 60s;
 // A health check with its timeout, and the way to a load balancer.
 constexpr io::Duration kTimeToPublish = 20s;
 
@@ -20,6 +22,24 @@ std::string FullName(const Project& project, const std::string& name) {
 
 std::string ReplicaName(const Instance& replica) {
   return NameOf(replica.app) + "-" + replica.Variable("QUORATE_INSTANCE_INDEX");
+}
+
+// A file that no longer names a port says that nobody needs to wait for it.
+bool GivesUpLatePort(const Release& old, const Release& next) {
+  const auto names_port = [](const Release& each) {
+    return each.is_published() || each.host_port != 0;
+  };
+  return next.is_slow && names_port(old) && !names_port(next);
+}
+
+bool MovesWithoutGap(const Release& release) {
+  return release.storage == Storage::kNone && !release.needs_own_host() &&
+         release.avoided_host.empty() && release.order != "stop-first";
+}
+
+bool AwaitsLostHost(const Project& project, const std::string& service) {
+  return project.state.contains(service) &&
+         project.ReleaseOf(project.state.at(service)).awaits_lost_host;
 }
 
 std::string Mismatch(const std::string& name,
@@ -51,17 +71,21 @@ void Traffic::OnRolling(const Project& project, const std::string& service) {
   lost_.erase(project.IdOf(service));
 }
 
-void Traffic::Plan(const Project& project, const State& next) {
+void Traffic::Plan(const Project& project, const State& next, bool is_move) {
   for (const auto& [name, service] : project.state) {
     const std::string app = project.IdOf(name);
     if (project.steady.contains(name) && next.contains(name) &&
         !IsOptional(name) && !project.is_group &&
         !project.ReleaseOf(service).has_own_addresses &&
+        !GivesUpLatePort(project.ReleaseOf(service),
+                         project.ReleaseOf(next.at(name))) &&
         !project.ReleaseOf(next.at(name)).has_own_addresses &&
         std::ranges::all_of(programs_.Live(app), [&](const Instance* each) {
           return programs_.Of(*each).works();
         }))
-      planned_[app] = {project.Remaining(service, next.at(name))};
+      planned_[app] = {is_move && MovesWithoutGap(project.ReleaseOf(service))
+                           ? service.replicas
+                           : project.Remaining(service, next.at(name))};
   }
   // The first requests are under way before the change begins.
   Tick();
@@ -83,14 +107,25 @@ void Traffic::Promote(const Instance& replica) {
   }
 }
 
+void Traffic::OnStarted(const Project& project, const Instance& instance) {
+  const Floor& floor = floors_[instance.app];
+  if (floor.is_untouched && floor.processes > 0 && !stack_.faults.lasting() &&
+      AwaitsLostHost(project, NameOf(instance.app)) &&
+      now() < checks_.first_fault() + kTimeOfSuspicion)
+    checks_.Always(
+        "a suspected host's instance gets no twin if it must not",
+        std::ssize(stack_.instances.Running(instance.app)) <= floor.processes,
+        instance.ToString());
+}
+
 void Traffic::OnEnded(const Project& project, const Instance& instance) {
   const std::string& app = instance.app;
   if (!instance.wait_status) {
     const Release& release = project.releases.at(instance.revision);
-    const bool is_replaceable = floors_[app].processes > 0 &&
-                                project.open_commands == 0 &&
-                                release.storage == Storage::kNone &&
-                                !release.needs_own_host() && !release.is_app;
+    const bool is_replaceable =
+        floors_[app].processes > 0 && project.open_commands == 0 &&
+        release.storage == Storage::kNone && !release.needs_own_host() &&
+        !release.is_app && !AwaitsLostHost(project, NameOf(app));
     Disturb(app, 1);
     if (is_replaceable) lost_[app] = &instance;
     return;
@@ -220,7 +255,29 @@ void Traffic::CheckServers(const Project& project, const std::string& service) {
   }
 }
 
-// Returns the addresses at which the connections to `name` arrive.
+void Traffic::CheckTunnelsToLostHost() {
+  for (auto& [id, process] : programs_.running) {
+    const Host& host = *process.instance->host;
+    if (process.release->is_app || !stack_.faults.IsLost(host) ||
+        stack_.product.cluster.checks().IsGone(
+            static_cast<const AgentNode&>(host))) {
+      process.routed_callers.clear();
+      continue;
+    }
+    for (const auto& [other_id, other] : programs_.running) {
+      const Instance* const caller = other.instance;
+      if (caller->host == &host) continue;
+      if (stack_.product.remote.kernels.at(caller->host->name())
+              .TunnelTo(process.address) == host.ip()) {
+        process.routed_callers.insert(caller);
+      } else if (process.routed_callers.contains(caller)) {
+        checks_.Always("a host that the masters miss keeps its routes", false,
+                       caller->ToString(), " has lost ", process.address);
+      }
+    }
+  }
+}
+
 Traffic::Addresses Traffic::Resolve(const Project& project,
                                     const Instance& caller,
                                     const std::string& name) const {

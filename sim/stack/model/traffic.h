@@ -38,7 +38,7 @@ class Traffic {
   void OnRolling(const Project& project, const std::string& service);
   // Until EndPlans, the steady services change only in a planned way: by a
   // drain or a shutdown, or by the correct file `next`.
-  void Plan(const Project& project, const State& next);
+  void Plan(const Project& project, const State& next, bool is_move = false);
   void EndPlans() { planned_.clear(); }
   // Anything may happen to that many processes of the app.
   void Disturb(const std::string& app, int processes = 1000,
@@ -46,10 +46,16 @@ class Traffic {
   void ForgetLosses() { lost_.clear(); }
   void Promote(const Instance& replica);
 
+  void OnStarted(const Project& project, const Instance& instance);
   void OnEnded(const Project& project, const Instance& instance);
   void Tick();
   // Checks the processes that have long worked, or long been unhealthy.
   void CheckServers(const Project& project, const std::string& service);
+  // Returns the addresses at which the caller's connections to `name` arrive.
+  std::set<std::string> Resolve(const Project& project, const Instance& caller,
+                                const std::string& name) const;
+  // A host that only the masters miss keeps its subnet.
+  void CheckTunnelsToLostHost();
   // Returns how the routes differ from the service's processes, or "".
   std::string CompareRoutes(const Project& project, const std::string& service);
 
@@ -69,8 +75,6 @@ class Traffic {
   };
 
   io::Instant now() const { return stack_.world.now(); }
-  Addresses Resolve(const Project& project, const Instance& caller,
-                    const std::string& name) const;
   // The servers of the release's port and host name, by route and balancer.
   std::map<std::string, Addresses> Published(const Release& release) const;
   std::string CompareServers(const Project& project, const std::string& service,

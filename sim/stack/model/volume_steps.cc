@@ -1,42 +1,15 @@
-// The user backs volumes up, restores and moves them, and replaces replicas.
+// The user restores and moves volumes, and replaces replicas.
 
 #include <algorithm>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/json/copy.h"
+#include "sim/stack/model/backup_steps.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
 namespace {
-
-constexpr char kRepository[] = " --repository=s3:b --secret=backups/password";
-
-bool HasBackup(const Volume& volume) { return !volume.backups.empty(); }
-
-// That is a doubtful one only if all are.
-const Backup& LatestOf(const Volume& volume) {
-  const auto good =
-      std::find_if(volume.backups.rbegin(), volume.backups.rend(),
-                   [](const Backup& each) { return !each.is_doubtful; });
-  return good == volume.backups.rend() ? volume.backups.back() : *good;
-}
-
-Facts FactsOf(Model& m, const Volume& volume) {
-  // A replica that is being replaced has no volume for a time.
-  Facts facts = FactsOf(m, m.ProjectOf(volume.app)) |
-                If(volume.requested.contains(0) || volume.may_be_missing,
-                   kMissing | kTransfer);
-  // Such a volume belongs to no project once its app is deleted.
-  for (const State& each : m.ProjectOf(volume.app).possible)
-    facts |= If(volume.is_persistent && !each.contains(NameOf(volume.app)),
-                kMissing);
-  if (!m.stack.faults.lasting() || !m.checks.is_calm()) return facts;
-  for (const json::Value& copy : m.Copies(volume.name))
-    facts |= If(copy["host"].AsString() == m.stack.faults.lasting()->node->ip(),
-                kNeedsLost);
-  return facts;
-}
 
 // Whether each other host may have a replica of that volume's service.
 Facts UnlessRoomFor(Model& m, const Volume& volume) {
@@ -49,8 +22,6 @@ Facts UnlessRoomFor(Model& m, const Volume& volume) {
                                 m.stack.product.cluster.agents().size(),
       kNoRoom);
 }
-
-std::string AnyForce(Model& m) { return m.Chance(30) ? " --force" : ""; }
 
 bool HasFound(const Volume& volume, size_t since, const Rows& rows) {
   return std::any_of(volume.found.begin() + static_cast<ptrdiff_t>(since),
@@ -72,120 +43,9 @@ bool CompletesOn(Model& m, Volume& volume, const Volume& before,
   return has_completed;
 }
 
-// The ids of its own backups that Marathon lists, oldest first.
-std::vector<std::string> ListedBackups(Model& m, const Volume& volume) {
-  const json::Value list = m.Ask("/v2/quorate/transfers" + volume.name);
-  std::vector<std::string> ids;
-  for (const json::Value& id : list["backups"][size_t{0}]["ids"].items())
-    ids.emplace_back(id.AsString());
-  std::erase_if(ids,
-                [](const auto& id) { return absl::StrContains(id, "other"); });
-  return ids;
-}
-
 bool IsListed(Model& m, const std::string& app, const Backup& backup) {
   const json::Value list = m.Ask("/v2/quorate/transfers" + app);
   return absl::StrContains(json::ToText(list["backups"]), backup.id);
-}
-
-bool BackUp(Model& m, Volume& volume, int keep, const std::string& flags) {
-  const size_t before = volume.backups.size();
-  volume.least_keep = std::min(volume.least_keep, keep);
-  const std::string line =
-      absl::StrCat("volume backup ", volume.name, kRepository, " --keep=", keep,
-                   flags, AnyForce(m));
-  if (!m.Completes(line, FactsOf(m, volume))) return false;
-  m.checks.Always("after exit status 0, the repository has a backup",
-                  volume.backups.size() > before, volume.name);
-  if (volume.backups.size() == before + 1)
-    volume.backups.back().is_acknowledged = true;
-  return true;
-}
-
-bool MayHaveSchedules(Model& m) {
-  return m.Knob("step-schedule") + m.Knob("step-back-up-project") != 0;
-}
-
-bool BackUpOnce(Model& m) {
-  Volume* const volume = m.AnyVolume();
-  if (volume == nullptr) return false;
-  // A schedule would remember --stop, and then stop the service at any time.
-  const bool stops = m.Chance(25) && m.stack.plan.at("step-schedule") == 0;
-  if (stops) m.Disturb(volume->app);
-  // Without a pause, two volumes would be of different moments.
-  const char* const method = stops ? " --stop"
-                             : !volume->has_log && m.Has("live", 15)
-                                 ? " --live"
-                                 : " --no-stop --no-live";
-  const bool was_sound = FactsOf(m, *volume) == 0;
-  const io::Instant began = m.now();
-  if (!BackUp(m, *volume, m.Draw(1, 3), method) || !was_sound ||
-      MayHaveSchedules(m) || !m.Has("again", 40))
-    return true;
-  const std::string former = volume->backups.back().id;
-  if (!BackUp(m, *volume, 1, method)) return true;
-  const bool is_listed =
-      std::ranges::count(ListedBackups(m, *volume), former) > 0;
-  m.checks.WhenCalm("a backup beyond --keep is removed", began, !is_listed,
-                    former);
-  return true;
-}
-
-bool Schedule(Model& m) {
-  Volume* const volume = m.AnyVolume();
-  if (volume == nullptr) return false;
-  if (volume->is_scheduled && m.Chance(50)) {
-    volume->is_scheduled = !m.is_authorized();
-    m.Run("volume unschedule " + volume->name, FactsOf(m, *volume));
-  } else if (BackUp(m, *volume, 3,
-                    absl::StrCat(" --every=", kPeriod / 1s, "secs"))) {
-    volume->is_scheduled = true;
-  }
-  return true;
-}
-
-// A backup by hand takes the same volumes as the project's schedule would.
-bool BackUpProject(Model& m) {
-  const Volume* const volume = m.AnyVolume();
-  if (volume == nullptr) return false;
-  Project& project = m.ProjectOf(volume->app);
-  if (project.is_group) return false;
-  std::set<std::string>& scheduled = m.data.scheduled_projects;
-  if (scheduled.contains(project.name) && m.Chance(40)) {
-    if (m.is_authorized()) {
-      scheduled.erase(project.name);
-      for (auto& [name, each] : m.data.volumes)
-        each.is_scheduled &= &m.ProjectOf(name) != &project;
-    }
-    m.Succeeds("volume unschedule /" + project.name);
-    return true;
-  }
-  const bool schedules = m.Chance(60);
-  Facts facts = If(std::ranges::any_of(
-                       project.possible,
-                       [](const State& each) { return !each.contains("db"); }),
-                   kMissing);
-  for (const auto& [name, each] : m.data.volumes) {
-    if (&m.ProjectOf(name) == &project) facts |= FactsOf(m, each);
-  }
-
-  std::string line =
-      absl::StrCat("volume backup /", project.name, kRepository, " --no-stop",
-                   m.Chance(25) ? " --all" : " --no-all");
-  if (schedules)
-    absl::StrAppend(&line, " --keep=3 --every=", kPeriod / 1s, "secs",
-                    m.Chance(30) ? " --at=00:00" : "");
-  const io::Instant began = m.now();
-  if (!m.Completes(line, facts)) return true;
-  if (schedules) scheduled.insert(project.name);
-  for (const auto& [name, each] : m.data.volumes) {
-    // A new schedule leaves a busy volume to its next period.
-    if (!schedules && &m.ProjectOf(name) == &project && !each.writer->ended &&
-        each.writer->started < began)
-      m.checks.Always("the backup of a project has all of its services",
-                      m.data.backed_up_at[each.app] >= began, name);
-  }
-  return true;
 }
 
 // Runs a command that gives the volume one of `rows`.
@@ -281,8 +141,41 @@ void UndoRestore(Model& m, const std::vector<Volume*>& replicas) {
   }
 }
 
+// Switches off the host of a replica that the backup is not of, or returns
+// null.
+Volume* LoseOtherReplica(Model& m, const std::vector<Volume*>& replicas,
+                         const Backup& backup) {
+  Volume* const other = replicas.back()->name != backup.volume
+                            ? replicas.back()
+                            : replicas.front();
+  if (other->name == backup.volume || !m.is_authorized() || m.overlaps() ||
+      m.is_careful() || !m.checks.is_calm() || m.stack.faults.lasting() ||
+      !m.HasVariant("lost replica", 60))
+    return nullptr;
+  m.Note(other->writer->host->name() + " has no power");
+  m.stack.faults.PowerOff(*other->writer->host, 2min);
+  m.stack.world.RunFor(15s);
+  return other;
+}
+
+// `findings` has the sizes of Volume::found before the restore.
+void CheckRestoredReplicas(Model& m, const std::vector<Volume*>& replicas,
+                           const Backup& backup,
+                           const std::map<std::string, size_t>& findings) {
+  for (const Volume* each : replicas) {
+    m.checks.Always(
+        "a service is restored with all its replicas",
+        HasFound(*each, findings.at(each->name),
+                 each->name == backup.volume ? backup.rows : Rows{0}),
+        each->name);
+  }
+  if (m.Knob("steps-expiry") == 0 && m.Has("undo", 60))
+    UndoRestore(m, replicas);
+}
+
 // One replica gets the backup, and the others begin empty.
 bool RestoreService(Model& m) {
+  if (m.HasVariant("fresh backup", 80)) BackUpService(m);
   const Volume* const any = m.AnyVolume([&](const Volume& each) {
     return m.data.service_backups.contains(each.app);
   });
@@ -305,10 +198,13 @@ bool RestoreService(Model& m) {
   const Backup backup = m.data.service_backups.at(app).back();
   // Marathon does not list a backup that was cancelled at its last moment.
   // After --all, it takes an unlisted id for one that needs a replica's name.
-  const Facts facts =
+  Facts facts =
       FactsOf(m, *any) | If(!IsListed(m, app, backup), kNoVersion | kInUse);
-
-  const bool is_off = (facts & kNeedsLost) != 0 && m.Has("off", 70);
+  Volume* const lost =
+      facts == 0 && is_whole ? LoseOtherReplica(m, replicas, backup) : nullptr;
+  facts |= If(lost != nullptr, kNeedsLost);
+  const bool is_off =
+      lost != nullptr || ((facts & kNeedsLost) != 0 && m.Has("off", 70));
   std::map<std::string, size_t> findings;
   for (Volume* each : replicas) {
     findings[each->name] = each->found.size();
@@ -327,18 +223,13 @@ bool RestoreService(Model& m) {
               If(!m.ProjectOf(app).state.contains(NameOf(app)) ||
                      (facts & kDeploying) != 0,
                  kNoVersion | kMissing) |
-              If(m.data.volumes.size() > replicas.size(), kInUse)) ||
-      !is_whole || is_off || (facts & kDeploying) != 0)
+              If(m.data.volumes.size() > replicas.size(), kInUse)))
     return true;
-  for (const Volume* each : replicas) {
-    m.checks.Always(
-        "a service is restored with all its replicas",
-        HasFound(*each, findings.at(each->name),
-                 each->name == backup.volume ? backup.rows : Rows{0}),
-        each->name);
-  }
-  if (m.Knob("steps-expiry") == 0 && m.Has("undo", 60))
-    UndoRestore(m, replicas);
+  // Its former data must not return with its host.
+  if (lost != nullptr && lost->writer->ended)
+    lost->rows = lost->requested = {0};
+  if (is_whole && !is_off && (facts & kDeploying) == 0)
+    CheckRestoredReplicas(m, replicas, backup, findings);
   return true;
 }
 
@@ -705,28 +596,6 @@ void RedeemData(Model& m) {
     m.Chance(70) ? RestoreUnderANewName(m) : Restore(m);
 }
 
-void CheckKeptBackups(Model& m) {
-  m.checks.Always("another cluster keeps the backups of its volumes",
-                  m.data.other_cluster.has_all_backups());
-  for (const auto& [name, volume] : m.data.volumes) {
-    // A replaced replica or an expired app leaves the list with its volume.
-    if (!HasBackup(volume) || volume.replica > 0 ||
-        (volume.is_persistent && volume.may_be_missing))
-      continue;
-    const std::vector<std::string> listed = ListedBackups(m, volume);
-    int newer = volume.unfinished ? 1 : 0;
-    for (auto each = volume.backups.rbegin();
-         each != volume.backups.rend() && newer < volume.least_keep; ++each) {
-      if (each->is_doubtful) continue;
-      ++newer;
-      if (each->is_acknowledged)
-        m.checks.Always("the latest backups are kept",
-                        std::ranges::count(listed, each->id) > 0, name,
-                        " lacks ", each->id);
-    }
-  }
-}
-
 std::vector<Step> VolumeSteps() {
   return {{"step-back-up", 6, BackUpOnce},
           {"step-schedule", 3, Schedule},
@@ -743,6 +612,7 @@ std::vector<Step> VolumeSteps() {
           {"step-restore-project", 2, RestoreProject},
           {"step-restore-all-lost", 1, RestoreLostVolumes},
           {"step-share-volume-backups", 2, ShareVolumeRepositories},
+          {"step-begin-empty", 3, BeginEmpty},
           {"step-import", 1, Import},
           {"step-delete-volume", 1, DeleteVolume}};
 }

@@ -196,6 +196,9 @@ class Terminal::Invocation : public commands::Shell {
       world.RunUntil(done, deadline - world.now());
     }
   }
+  void OnCauses(const std::set<std::string>& codes) override {
+    exit_.codes = codes;
+  }
   void Exit(int code) override { throw Exited{code}; }
 
   absl::Status Write(int, absl::string_view bytes) override {

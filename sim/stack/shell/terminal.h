@@ -13,6 +13,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,14 +35,16 @@ std::string LoginOf(const std::string& user);
 struct Exit {
   // Whether the command has said that canaries wait for their promotion.
   bool held() const;
+  bool was_interrupted() const { return absl::IsDeadlineExceeded(status); }
 
   std::string command;
   io::Instant began;
   // OK stands for the exit status 0, and DeadlineExceeded for an interrupt.
   absl::Status status;
   int code = 0;
-  std::string output;   // Both streams.
-  std::string message;  // The last part of the output.
+  std::string output;           // Both streams.
+  std::string message;          // The last part of the output.
+  std::set<std::string> codes;  // See core/client/causes.h.
 };
 
 struct RunOptions {

@@ -1,0 +1,120 @@
+#include "sim/stack/model/ambush.h"
+
+#include <utility>
+
+#include "core/master/state/cluster.h"
+#include "sim/stack/model/model.h"
+
+namespace quorate::sim::stack::model {
+namespace {
+
+// An ambush whose moment has not come by then is called off.
+constexpr io::Duration kPatienceOfAmbush = 20s;
+// A failover, and the launch after it.
+constexpr io::Duration kTimeToResumeLaunch = 40s;
+
+// Returns the id of a task that has yet to start, or "". `id` selects one.
+std::string FindStagingTask(Model& m, const std::string& id = "") {
+  MasterNode* const leader = m.stack.product.cluster.Leader();
+  if (leader == nullptr) return "";
+  for (const auto& [framework_id, framework] :
+       leader->role()->cluster().frameworks()) {
+    for (const auto& [task_id, task] : framework->tasks) {
+      if (task.info.state() == mesos::v1::TASK_STAGING &&
+          (id.empty() || id == task_id))
+        return task_id;
+    }
+  }
+  return "";
+}
+
+}  // namespace
+
+void Ambush::Prepare() {
+  if (std::exchange(prepared_for_, m_.step_began()) == m_.step_began() ||
+      m_.is_careful() || !m_.Has("ambush", m_.Knob("steps-ambush")))
+    return;
+  const auto random = m_.random().Split("plan of the ambush");
+  plan_ = {.moment = static_cast<Moment>(random->Below(3)), .since = m_.now()};
+  const io::Duration latest = random->Below(2) == 0 ? 3s : 14s;
+  plan_->delay = random->Between(0s, latest);
+  plan_->hits_master = plan_->moment == Moment::kTime;
+  plan_->silence = random->Between(0s, 6s);
+  plan_->slow_agents = random->Next();
+  plan_->breaks_transfers = random->Below(2) == 0;
+  if (is_alive_ != nullptr) return;
+  is_alive_ = std::make_shared<bool>();
+  m_.stack.world.AfterEachEvent([this, alive = std::weak_ptr(is_alive_)] {
+    if (!alive.expired() && plan_) Watch();
+  });
+}
+
+void Ambush::OnProcessEnded() {
+  if (plan_ && plan_->moment == Moment::kProcessEnd) Trigger();
+}
+
+void Ambush::Watch() {
+  if (m_.now() > plan_->since + kPatienceOfAmbush) return plan_.reset();
+  if (plan_->moment == Moment::kTime
+          ? m_.now() >= plan_->since + plan_->delay
+          : plan_->moment == Moment::kLaunch && !FindStagingTask(m_).empty())
+    Trigger();
+}
+
+void Ambush::Trigger() {
+  m_.stack.world.After(0s, "an ambush", [this, plan = *plan_] {
+    if (m_.checks.is_calm() && !m_.stack.faults.lasting() && !m_.is_careful())
+      Strike(plan);
+  });
+  plan_.reset();
+}
+
+void Ambush::Strike(const Plan& plan) {
+  Product& product = m_.stack.product;
+  Node* const victim = plan.hits_master
+                           ? static_cast<Node*>(product.cluster.Leader())
+                           : product.marathon.Leader();
+  if (victim == nullptr) return;
+  if (const std::string task = FindStagingTask(m_); !task.empty())
+    AwaitLaunch(task);
+  if (plan.hits_master) {
+    m_.Restart(*victim);
+    uint64_t bits = plan.slow_agents;
+    for (AgentNode* agent : product.cluster.agents()) {
+      if (((bits >>= 1) & 1) != 0) Silence(*agent, plan.silence);
+    }
+  } else {
+    // What is sent to it meanwhile is lost.
+    Silence(*victim, plan.silence + 1ms);
+    m_.stack.world.After(plan.silence, "the end of an ambush", [this, victim] {
+      if (!victim->paused() || !victim->running() ||
+          m_.stack.faults.IsLost(*victim))
+        return;
+      victim->Resume();
+      m_.Restart(*victim);
+    });
+  }
+  if (!plan.breaks_transfers || !m_.has_transfers || m_.data.fate) return;
+  m_.Note("the tasks of transfers fail");
+  m_.data.fate = [] { return TaskFate::kFails; };
+  m_.Obstruct(kNoRepository, [this] { m_.data.fate = nullptr; });
+}
+
+void Ambush::Silence(Node& node, io::Duration time) {
+  is_striking_ = true;
+  m_.stack.faults.Stall(node, time);
+  is_striking_ = false;
+}
+
+void Ambush::AwaitLaunch(const std::string& task) {
+  if (m_.Obstructions() != 0) return;
+  m_.stack.world.After(
+      kTimeToResumeLaunch, "a launch is due", [this, task, began = m_.now()] {
+        if (m_.checks.IsSoundSince(began) &&
+            (m_.Obstructions() & (kNoRegistry | kNoSecret)) == 0)
+          m_.checks.Always("a launch goes on after a failover",
+                           FindStagingTask(m_, task).empty(), task);
+      });
+}
+
+}  // namespace quorate::sim::stack::model
