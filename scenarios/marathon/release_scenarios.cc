@@ -101,9 +101,10 @@ SCENARIO(AppFiles, AreKeptWhileADefinitionNamesThem) {
   world.RunFor(12min);
   EXPECT_NOW(s.Has(first) && s.Has(second) && !s.Has(unused));
   for (const int count : {5, 4}) {
-    const std::string scaling =
-        s.c.Put("/a", absl::StrCat("'instances':", count));
-    REQUIRE_SOON(s.c.Succeeded(scaling), 1min);
+    const std::string edit = s.c.Put(
+        "/a",
+        absl::StrCat("'instances':", count, ",'labels':{'A':'", count, "'}"));
+    REQUIRE_SOON(s.c.Succeeded(edit), 1min);
   }
   world.RunFor(11min);
   EXPECT_NOW(!s.Has(first) && s.Has(second) && s.c.Count("/a") == 4);

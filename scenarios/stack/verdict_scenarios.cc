@@ -372,16 +372,19 @@ SCENARIO(Readiness, AnEarlierCrashKeepsNoVersionInterrupted) {
                    "?force=true");
   // The answer has no JSON.
   s.stack.mesos.Marathon({.method = "DELETE", .target = cancel}).IgnoreError();
-  world.RunFor(20s);
-  REQUIRE_NOW(!s.stack.instances.Running("/stall/web").empty());
-  sim::stack::Kiosk::Crash(*s.stack.instances.Running("/stall/web").front());
-  world.RunFor(20s);
   const auto is_interrupted = [&] {
     return s.Says("/v2/quorate/projects/stall", R"("interrupted":true)");
   };
   s.Require(is_interrupted(), "the cancellation has interrupted the version");
+  const auto running_web = [&] {
+    return s.stack.instances.Running("/stall/web");
+  };
+  REQUIRE_SOON(!running_web().empty(), 20s);
+  world.RunFor(500ms);
+  sim::stack::Kiosk::Crash(*running_web().front());
+  world.RunFor(40s);
   s.Expect(s.Run("restart: always", {}), true, "");
-  s.Require(!is_interrupted(), "the next deployment confirms it");
+  s.Require(!is_interrupted(), "it has worked since");
 }
 
 SCENARIO(Routes, ARedirectionWithoutCertificateEndsNoSite) {

@@ -32,6 +32,19 @@ void DrawRareKnobs(io::Random& random, Plan& plan) {
   plan.Add({"aimed-failover", Kind::kOption, aimed, 0, 1});
 }
 
+// Each of these has its own stream, and so changes no other knob.
+void DrawIndependentKnobs(uint64_t seed, Plan& plan) {
+  const auto drivers = io::SeededRandom(seed).Split("v0 drivers");
+  for (const char* option : {"v0-scheduler", "v0-executor"}) {
+    const uint64_t on = drivers->Below(6) == 0 ? 1 : 0;
+    plan.Add({option, Kind::kOption, on, 0, 1});
+  }
+  const uint64_t doublings = io::SeededRandom(seed).Split("journal")->Below(11);
+  plan.Add({"journal-kb", Kind::kOption, uint64_t{1} << doublings, 1024, 1024});
+  const uint64_t hangs = io::SeededRandom(seed).Split("hangs")->Below(200);
+  plan.Add({"executors-hang", Kind::kFault, hangs < 60 ? hangs : 0, 0, 10000});
+}
+
 }  // namespace
 
 Plan DrawClusterPlan(uint64_t seed) {
@@ -85,15 +98,7 @@ Plan DrawClusterPlan(uint64_t seed) {
   drawn("change-members", Kind::kWork, 300);
   drawn("wrong-quorum", Kind::kWork, 50);
   DrawRareKnobs(*random, plan);
-  const auto drivers = io::SeededRandom(seed).Split("v0 drivers");
-  for (const char* option : {"v0-scheduler", "v0-executor"}) {
-    const uint64_t on = drivers->Below(6) == 0 ? 1 : 0;
-    plan.Add({option, Kind::kOption, on, 0, 1});
-  }
-  const uint64_t doublings = io::SeededRandom(seed).Split("journal")->Below(11);
-  plan.Add({"journal-kb", Kind::kOption, uint64_t{1} << doublings, 1024, 1024});
-  const uint64_t hangs = io::SeededRandom(seed).Split("hangs")->Below(200);
-  plan.Add({"executors-hang", Kind::kFault, hangs < 60 ? hangs : 0, 0, 10000});
+  DrawIndependentKnobs(seed, plan);
   return plan;
 }
 

@@ -178,6 +178,19 @@ class UpgradeTest(unittest.TestCase):
                     "mesos follow news --now; mesos run report@news")
         blog.await_edition(self.first, 4, "news")
 
+    def return_and_roll_back(self):
+        """The history includes what the earlier release has deployed."""
+        eventually(self.assert_idle)
+        for host in self.leader_last():
+            founded.install(host, NEW)
+            eventually(lambda: founded.run(host, "mesos status --ignore_apps"))
+        self.read_and_deploy("forward")
+        added = f"http://10.0.0.1:{shop.PORT}/added.html"
+        founded.run(self.first, "mesos rollback shop/web")
+        self.assertEqual(support.get(added), "back\n")
+        founded.run(self.first, "mesos rollback shop")
+        self.assertIn("404", self.first.run("curl -si " + added))
+
     def go_back_to_3_2(self):
         """Follows "From there to 3.2", up to the restarts."""
         founded.run(self.first, "mesos follow news --stop")
@@ -223,7 +236,8 @@ class UpgradeTest(unittest.TestCase):
                        self.use_the_earlier_release, self.go_back_to_3_2,
                        self.restart, self.use_3_2]
         if RELEASE == "3.4":
-            phases += [self.go_back_to_3_4, self.use_the_earlier_release]
+            phases += [self.go_back_to_3_4, self.use_the_earlier_release,
+                       self.return_and_roll_back]
         for phase in phases:
             with support.Load(*urls) as load:
                 phase()

@@ -28,7 +28,7 @@ constexpr struct {
     {client::kInUseCode, kInUse},
     {client::kLosesDataCode, kLosesData},
     {client::kTooLateCode, kMissing},
-    {client::kUnavailableCode, kServerFault | kNeedsLost},
+    {client::kUnavailableCode, kServerFault | kNeedsLost | kNoRepository},
     {client::kSilentHostCode, kFault | kNeedsLost},
     {client::kUnconfirmedCode, kFault | kNeedsLost},
     {client::kNoRoomCode, kNoRoom | kDrained | kNeedsLost | kFault},

@@ -40,12 +40,18 @@ bool KeepsContainers(const Project& project, const std::string& name) {
          });
 }
 
-// The others lose their data with a warning, as in Docker.
-State WithNamedVolumes(const Project& project, State state) {
-  std::erase_if(state, [&](const auto& each) {
+void CheckConsent(Model& m, const Project& project, State before,
+                  const Exit& exit) {
+  if (!project.DropsMount(before, project.state)) return;
+  // These kinds of storage are left with a warning.
+  std::erase_if(before, [&](const auto& each) {
     return project.ReleaseOf(each.second).storage >= Storage::kImageVolume;
   });
-  return state;
+  m.checks.Always("a service leaves its data only when it is told to",
+                  absl::StrContains(exit.command, "--replace") ||
+                      (absl::StrContains(exit.output, "data: ") &&
+                       !project.DropsMount(before, project.state)),
+                  exit.output);
 }
 
 // Records what the command may do. Returns the facts that bear on it.
@@ -277,14 +283,7 @@ bool Apply(Model& m, Project& project, const Change& change) {
                   Matches(predicted, project.state), project.name, " has ",
                   ToString(project.state), " instead of ", ToString(predicted));
   if (!was_known) return false;
-  if (project.DropsMount(before.state, project.state))
-    m.checks.Always(
-        "a service leaves its data only when it is told to",
-        absl::StrContains(flags, "--replace") ||
-            (absl::StrContains(exit.output, "data: ") &&
-             !project.DropsMount(WithNamedVolumes(project, before.state),
-                                 project.state)),
-        exit.output);
+  CheckConsent(m, project, before.state, exit);
   for (const auto& [name, service] : project.state) {
     const bool is_new = !before.state.contains(name) ||
                         &project.ContainerOf(before.state.at(name)) !=

@@ -49,8 +49,8 @@ class Programs {
     bool listens = false;
     io::Instant since;       // The last change of those two.
     io::Instant busy_until;  // The end of its last request.
-    // Those that have had a route to it since its host was lost.
-    std::set<const Instance*> routed_callers;
+    // The containers that have had a route to it since its host was lost.
+    std::set<std::string> routed_callers;
     // When each of its routes last had a server, or needed none.
     std::map<std::string, io::Instant> served_at;
   };

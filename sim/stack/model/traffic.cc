@@ -34,7 +34,7 @@ bool GivesUpLatePort(const Release& old, const Release& next) {
 
 bool MovesWithoutGap(const Release& release) {
   return release.storage == Storage::kNone && !release.needs_own_host() &&
-         release.avoided_host.empty() && release.order != "stop-first";
+         release.avoided_host.empty() && release.order == "start-first";
 }
 
 bool AwaitsLostHost(const Project& project, const std::string& service) {
@@ -269,8 +269,8 @@ void Traffic::CheckTunnelsToLostHost() {
       if (caller->host == &host) continue;
       if (stack_.product.remote.kernels.at(caller->host->name())
               .TunnelTo(process.address) == host.ip()) {
-        process.routed_callers.insert(caller);
-      } else if (process.routed_callers.contains(caller)) {
+        process.routed_callers.insert(other_id);
+      } else if (process.routed_callers.contains(other_id)) {
         checks_.Always("a host that the masters miss keeps its routes", false,
                        caller->ToString(), " has lost ", process.address);
       }

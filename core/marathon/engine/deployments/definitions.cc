@@ -93,15 +93,21 @@ void DropOldVersions(Context& context, Workload& workload, bool is_full) {
   if (workload.versions.size() <= kept) return;
   // Scaling makes versions too, which must not displace the revisions.
   constexpr size_t kKeptRevisions = 10;
-  std::set<Version> in_use = DefinitionsOfRevisions(
+  const std::set<Version> of_revisions = DefinitionsOfRevisions(
       context.state, workload.id, is_full ? 2 : std::min(kept, kKeptRevisions));
+  std::set<Version> in_use;
   if (workload.active) in_use.insert(workload.active->version);
   for (const auto& [id, instance] : workload.instances.all()) {
     in_use.insert(instance.spec->version);
   }
-  auto it = workload.versions.begin();
-  for (size_t old = workload.versions.size() - kept; old > 0; --old) {
-    if (in_use.contains(it->first)) {
+  size_t old = workload.versions.size() - kept;
+  const auto newest = std::prev(workload.versions.end());
+  for (auto it = workload.versions.begin(); old > 0 && it != newest;) {
+    // A later version goes instead of a revision's, or else a full history
+    // would grow with each restart.
+    const bool is_revision = of_revisions.contains(it->first);
+    if (!is_revision || in_use.contains(it->first)) --old;
+    if (is_revision || in_use.contains(it->first)) {
       ++it;
       continue;
     }
@@ -187,6 +193,22 @@ void RejectDefinition(Context& context, Workload& workload,
                       std::string reason) {
   workload.rejection = std::move(reason);
   context.Touch(workload);
+}
+
+void RejectForLackOfRoom(Context& context, Workload& workload,
+                         std::string reason) {
+  workload.rejection_code = client::kNoRoomCode;
+  RejectDefinition(context, workload, std::move(reason));
+}
+
+client::Causes CausesOf(const Workload& workload, ServiceCause cause) {
+  const bool lacks_balancer = cause == ServiceCause::kBalancersSilent ||
+                              cause == ServiceCause::kBalancersLoading ||
+                              cause == ServiceCause::kBalancersProbing;
+  return {!workload.rejection_code.empty() ? workload.rejection_code
+          : lacks_balancer                 ? client::kUnconfirmedCode
+                                           : client::kInstanceFailedCode,
+          "app=" + workload.id};
 }
 
 void RejectDefinition(Context& context, const Instance& instance,

@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "core/client/causes.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/state/deployment.h"
 #include "core/marathon/state/workload.h"
@@ -25,9 +26,15 @@ void Activate(Context& context, Workload& workload, const RunSpecPtr& spec);
 
 // Fails the deployment that verifies `workload`, at the end of this turn.
 void RejectDefinition(Context& context, Workload& workload, std::string reason);
+// Fails it because no agent has room for the definition.
+void RejectForLackOfRoom(Context& context, Workload& workload,
+                         std::string reason);
 // Fails the deployment for a fault that the output of `task` may explain.
 void RejectDefinition(Context& context, const Instance& instance,
                       const Task& task, std::string reason);
+// The codes of a deployment that fails because of `workload`.
+client::Causes CausesOf(const Workload& workload,
+                        ServiceCause cause = ServiceCause::kNone);
 
 // Destroys a workload that has no active definition, lock or instance.
 void ForgetWorkload(Context& context, const Workload& workload);

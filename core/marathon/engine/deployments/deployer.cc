@@ -385,13 +385,7 @@ void Deployer::OnExpired(Workload& workload, const ServiceVerdict& verdict) {
       absl::StrCat(workload.id, ": ", verdict.text,
                    verdict.remedy.empty() ? "" : "; ", verdict.remedy);
   const std::string against = ReasonAgainstRollback(state, workload, verdict);
-  const bool lacks_balancer =
-      verdict.cause == ServiceCause::kBalancersSilent ||
-      verdict.cause == ServiceCause::kBalancersLoading ||
-      verdict.cause == ServiceCause::kBalancersProbing;
-  const client::Causes codes = {
-      lacks_balancer ? client::kUnconfirmedCode : client::kInstanceFailedCode,
-      "app=" + workload.id};
+  const client::Causes codes = CausesOf(workload, verdict.cause);
   if (against.empty())
     return Fail(std::string(plan.id), codes, reason, rolls_back);
   progress_.at(plan.id).codes = codes;
@@ -518,10 +512,7 @@ void Deployer::OnEvaluated(Workload& workload) {
       context_.state.deployments.at(workload.deployment_id);
   const DeploymentPlanPtr plan = deployment.plan;
   if (!workload.rejection.empty()) {
-    return Fail(plan->id,
-                {workload.rejection_code.empty() ? client::kInstanceFailedCode
-                                                 : workload.rejection_code,
-                 "app=" + workload.id},
+    return Fail(plan->id, CausesOf(workload),
                 absl::StrCat(workload.id, ": ", workload.rejection),
                 RollsBack(*workload.active));
   }
@@ -547,7 +538,7 @@ void Deployer::OnEvaluated(Workload& workload) {
         workload.verifying || policy.deadline_seconds ||
         policy.on_failure != UpgradePolicy::OnFailure::kUnspecified;
     BlameLastFailure(workload);
-    return Fail(plan->id, {client::kInstanceFailedCode, "app=" + workload.id},
+    return Fail(plan->id, CausesOf(workload),
                 absl::StrCat(workload.id, ": ", workload.last_failure->message),
                 asked && RollsBack(spec) && plan->rollback_of.empty());
   }

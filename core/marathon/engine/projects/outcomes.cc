@@ -17,7 +17,7 @@ bool ProvesDefinition(const DeploymentPlan& plan, const Workload& workload,
   const SpecChange& entry = plan.change->specs.at(workload.id);
   return plan.rollback_of.empty() &&
          !(workload.service_record.unproven && workload.Wanted() > 0) &&
-         (revision.outcome == Revision::Outcome::kPending || !entry.before ||
+         (revision.outcome != Revision::Outcome::kFailed || !entry.before ||
           entry.Restarts() || ConfigDiffers(*entry.before, *entry.after));
 }
 

@@ -4,7 +4,6 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/client/causes.h"
 #include "core/marathon/engine/deployments/definitions.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
@@ -78,8 +77,7 @@ void RejectGrowthWithoutRoom(Context& context, Workload& workload,
     const char* shortage = ShortageFor(context.state, *old, *spec);
     if (shortage == nullptr) continue;
     if (workload.rejection.empty()) {
-      workload.rejection_code = client::kNoRoomCode;
-      RejectDefinition(
+      RejectForLackOfRoom(
           context, workload,
           absl::StrCat("its volumes are on ", old->agent->name(),
                        ", which has no room for the new definition (", shortage,

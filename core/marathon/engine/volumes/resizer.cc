@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
-#include "core/client/causes.h"
 #include "core/marathon/engine/deployments/definitions.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/spec/residency.h"
@@ -128,8 +127,7 @@ void Resizer::AwaitRoom(const Reservation& reservation, Rejections reasons) {
                      deployment = workload.deployment_id] {
         Workload* waiting = context_.state.FindWorkload(app);
         if (waiting && waiting->deployment_id == deployment && waiting->queue) {
-          waiting->rejection_code = client::kNoRoomCode;
-          RejectDefinition(context_, *waiting, text);
+          RejectForLackOfRoom(context_, *waiting, text);
         }
         deadlines_.erase(deadlines_.find(id));
       });
