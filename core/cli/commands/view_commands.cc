@@ -23,6 +23,7 @@
 #include "core/cli/workloads/task_selection.h"
 #include "core/cli/workloads/workload_views.h"
 #include "core/client/apps.h"
+#include "core/client/causes.h"
 #include "core/client/deployments.h"
 #include "core/client/framework_client.h"
 #include "core/client/jobs.h"
@@ -310,6 +311,7 @@ void Why(Session& session) {
   }
   if (!asks_master) session.FailWith(workload.status());
   if (absl::IsNotFound(report.status()) && ExplainTask(session, word)) return;
+  session.Because(client::CausesOf(workload.status()));
   session.Fail(absl::StrCat(workload.status().message(), "\n",
                             report.status().message()));
 }

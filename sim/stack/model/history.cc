@@ -197,6 +197,8 @@ bool MayDifferBesideRelease(const Project& project, const State& file,
     return each.contains("db") &&
            project.ReleaseOf(each.at("db")).has_health_check;
   };
+  // The API has yet to show a service that the last command has added.
+  if (!project.history.rules.services.contains(name)) return true;
   const specification::Service& known = project.history.rules.services.at(name);
   return project.labelled_pods.contains(name) || release.is_built ||
          release.moves_tag ||

@@ -97,7 +97,12 @@ bool Restore(Model& m) {
   const bool is_known = backup.id != "latest" && m.Has("remembered", 50);
   SetBack(m, *volume,
           absl::StrCat(is_known ? "" : kRepository, " --backup=", backup.id),
-          backup.rows, facts);
+          backup.rows,
+          // A persistent volume's backups belong to one instance, and the
+          // volume may have got another one since.
+          facts | If(volume->is_persistent && volume->found.size() > 1 &&
+                         backup.id == "latest",
+                     kNoVersion));
   return true;
 }
 
