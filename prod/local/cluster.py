@@ -293,9 +293,11 @@ class LocalCluster:
                     *self.access.flags("master"),
                     *self.layout.master_flags,
                 ],
-                # Marathon and Chronos listen on the same address. This is no
-                # flag, since tests also start the masters of earlier releases.
-                {"MESOS_RELAY_WITHOUT_LOGINS": "true", **os.environ},
+                # Marathon and Chronos listen on the same address, and nothing
+                # restarts a master that exits. These are no flags, since tests
+                # also start the masters of earlier releases.
+                {"MESOS_RELAY_WITHOUT_LOGINS": "true",
+                 "MESOS_ON_LOST_LEADERSHIP": "standby", **os.environ},
             )
         self._report("  %s    %s" % (process.name, self.access.url(port)))
 

@@ -33,7 +33,8 @@ class Promises:
             cls.folder, RUNFILES / "prod",
             local.Layout(
                 base_port=base, zookeeper=cls.zookeeper, zk_port=base + 7,
-                master_flags=("--zk_session_timeout=" + SESSION_TIMEOUT,)))
+                master_flags=("--zk_session_timeout=" + SESSION_TIMEOUT,
+                              "--on_lost_leadership=exit")))
         cls.addClassCleanup(cls.cluster.down)
         cls.cluster.up()
 

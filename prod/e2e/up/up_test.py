@@ -2,6 +2,7 @@
 
 import pathlib
 import re
+import signal
 import socket
 import subprocess
 import sys
@@ -30,6 +31,24 @@ class UpTest(unittest.TestCase):
             ["bash", "-ec", ". .local/env\n" + script],
             cwd=self.directory, stdout=subprocess.PIPE, text=True,
             timeout=120).stdout
+
+    def test_a_deposed_master_remains_a_follower(self):
+        """A slow disk can depose a leader, and nothing would restart it."""
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        cluster = local.LocalCluster(
+            folder, RUNFILES / "prod",
+            local.Layout(base_port=free_base_port(8), agents=1))
+        self.addCleanup(cluster.down)
+        old = cluster.up()
+        master = cluster.masters[old]
+        master.signal(signal.SIGSTOP)
+        try:
+            await_true("another master leads",
+                       lambda: cluster.leader() not in (None, old))
+        finally:
+            master.signal(signal.SIGCONT)
+        await_true("it stands by", lambda: "standing by" in master.log_tail())
+        self.assertTrue(master.running())
 
     @rights.needs("cluster-network")
     def test_two_agents_of_one_machine_share_the_cluster_network(self):
