@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/client/causes.h"
 #include "core/client/refusal.h"
 #include "core/text/text.h"
 
@@ -85,14 +86,18 @@ absl::StatusOr<json::Value> Interpret(
                      " requires a valid user and password, or a token; set "
                      "MESOS_CREDENTIAL or --credential"));
   }
-  const std::string advice =
-      absl::StrCat("; check that ", flag, " names the HTTP port of ",
-                   service.name, " (", service.port, ")");
+  // The service is not at that address, and a retry would not change that.
+  const auto wrong_program = [&](absl::string_view evidence) {
+    return Because(kUnavailableCode,
+                   absl::InvalidArgumentError(absl::StrCat(
+                       server.Address(), evidence, "; check that ",
+                       service.name, " runs, and that ", flag,
+                       " names its HTTP port (", service.port, ")")));
+  };
   for (const Service& other : {kMarathon, kChronos}) {
     if (other.port != service.port &&
         response->headers.Get(absl::StrCat("X-", other.name, "-Leader"))) {
-      return absl::InvalidArgumentError(
-          absl::StrCat(server.Address(), " is ", other.name, advice));
+      return wrong_program(absl::StrCat(" is ", other.name));
     }
   }
   if (as_text && response->status == 200) return json::Value(response->body);
@@ -101,9 +106,8 @@ absl::StatusOr<json::Value> Interpret(
           ? json::Value()
           : json::Parse(response->body);
   if (!body.ok() && response->status < 500 && response->status != 403) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(server.Address(), " answered ", response->status,
-                     " without JSON", advice));
+    return wrong_program(
+        absl::StrCat(" answered ", response->status, " without JSON"));
   }
   if (response->status / 100 != 2) {
     return ErrorOf(response->status, As<Refusal>(body.value_or(json::Value())));

@@ -43,6 +43,7 @@ void VolumeBackups::Read(const Field& in) {
   in.Optional("atSeconds", at_seconds);
   in.Optional("companions", companions);
   in.Optional("warnings", warnings);
+  in.Optional("hasData", has_data);
 }
 
 void TransferList::Read(const Field& in) {

@@ -56,6 +56,8 @@ struct VolumeBackups {
   std::vector<std::string> warnings;
   std::string scope;        // The service or project whose schedule it has.
   int64_t at_seconds = -1;  // The time of day in UTC, if there is one.
+  // False for a volume that is deleted, or awaits its first use or its import.
+  bool has_data = true;
 
   void Read(const Field& in);
 };

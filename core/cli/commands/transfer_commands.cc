@@ -555,8 +555,13 @@ void AddBackupsPart(Session& session, Session::Client& marathon,
     ++scheduled;
     overdue += each.overdue;
     unsafe += each.same_disk;
-    awaited += !each.overdue && each.last_success.empty() &&
-               (!each.scope.empty() || !each.last_error.empty());
+    const bool has_none = !each.overdue && each.last_success.empty();
+    awaited += has_none && !each.last_error.empty();
+    if (has_none && each.last_error.empty() && each.has_data &&
+        !each.scope.empty()) {
+      ++awaited;
+      details.push_back(Printable(each.volume + " awaits its first backup"));
+    }
     for (const problems::Problem& problem : problems::ProblemsOfBackups(each))
       details.push_back(Printable(problem.summary + "; " + problem.remedy));
   }

@@ -84,7 +84,8 @@ void WriteBackups(const Call& call, const std::string& key,
       .Put("lastError", series.deleted ? "" : history.last_error());
   if (history.has_last_success())
     out.Put("lastSuccess", TimeOfSeconds(history.last_success()));
-  out.Put("ids", TextsOf(history.backups()));
+  out.Put("ids", TextsOf(history.backups()))
+      .Put("hasData", series.has_data && !series.deleted);
 }
 
 }  // namespace
