@@ -257,7 +257,9 @@ client::Run FetchOwnRun(Session& session, const Workload& job,
     if (id.empty() && run.number > request.previous && run.trigger == "manual")
       found = &run;
   }
-  if (found == nullptr) session.Fail("the run is not in the job's history");
+  if (found == nullptr)
+    session.Because({client::kUnavailableCode})
+        .Fail("the run is not in the job's history");
   return *found;
 }
 

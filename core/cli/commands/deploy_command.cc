@@ -374,6 +374,7 @@ bool AwaitsItsPromotion(Session& session, const std::string& deployment_id) {
     if (const std::string obstacle = AwaitProjectJobs(session, project.ids);
         !obstacle.empty()) {
       result.kind = DeployResult::Kind::kFailed;
+      result.codes = {client::kUnfinishedCode};
       result.message =
           "the project runs, but a job of it is not scheduled yet.\n" +
           obstacle;
@@ -385,6 +386,7 @@ bool AwaitsItsPromotion(Session& session, const std::string& deployment_id) {
             AwaitPublishedPorts(session, project, result.apps);
         !taken.empty()) {
       result.kind = DeployResult::Kind::kFailed;
+      result.codes = {client::kInUseCode};
       result.message =
           "the project runs, but a published port does not reach it. If Docker "
           "has the port, stop that container, and the cluster takes over.\n" +

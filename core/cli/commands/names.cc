@@ -64,10 +64,12 @@ absl::StatusOr<json::Value> ListOf(Session& session, Session::Client* framework,
     if (session.search_error().ok()) return json::Value();
     if (client::HttpStatusOf(session.search_error()) == 401)
       return session.search_error();
-    return absl::FailedPreconditionError(
-        absl::StrCat("the masters could not be asked for Marathon and Chronos; "
-                     "name them with --marathon and --chronos: ",
-                     session.search_error().message()));
+    return client::Because(
+        client::kUnavailableCode,
+        absl::FailedPreconditionError(absl::StrCat(
+            "the masters could not be asked for Marathon and Chronos; "
+            "name them with --marathon and --chronos: ",
+            session.search_error().message())));
   }
   auto list = client::Decode<T>(session.Send(*framework, {.target = target}));
   if (client::NobodyListens(list.status()) && session.guesses())

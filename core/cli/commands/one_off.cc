@@ -170,7 +170,7 @@ std::string OneOff::Start(const std::string& name,
   const DeployResult result = RunDeployment(session_, request, options);
   if (result.kind != DeployResult::Kind::kSucceeded) {
     Remove();
-    session_.Fail(result.message);
+    session_.Because(result.codes).Fail(result.message);
   }
   const Session::Client& marathon = session_.marathon();
   renewals_.emplace(

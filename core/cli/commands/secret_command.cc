@@ -257,9 +257,10 @@ void Rekey(Session& session) {
       session.Sleep(std::chrono::seconds(1));
     } else {
       // Masters up to 3.3 give the same advice.
-      session.Fail(
-          absl::StrCat(absl::StripSuffix(error, absl::StrCat("; ", kAdvice)),
-                       "\n", kAdvice));
+      session.Because(client::CausesOf(step.status()))
+          .Fail(absl::StrCat(
+              absl::StripSuffix(error, absl::StrCat("; ", kAdvice)), "\n",
+              kAdvice));
     }
   }
   session.Show(

@@ -454,6 +454,7 @@ Session::Client& Session::Require(Framework& framework,
     return *framework.client;
   }
   const char* name = framework.service.name;
+  Because(client::CausesOf(search_error_));
   Fail(absl::StrCat(
       "the address of ", name, " is not known; name it with --",
       absl::AsciiStrToLower(name), "=HOST:PORT or MESOS_",

@@ -501,7 +501,9 @@ void CreateVolume(Session& session, const std::string& name,
     const auto volume =
         std::ranges::find(answer.volumes, name, &client::VolumeRecord::name);
     if (volume == answer.volumes.end()) break;
-    if (!volume->reason.empty()) session.Fail(Printable(volume->reason));
+    if (!volume->reason.empty())
+      session.Because({client::kCopyFailedCode})
+          .Fail(Printable(volume->reason));
     if (volume->state != "creating")
       return session.Show(
           answer.source,

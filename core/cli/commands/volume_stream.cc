@@ -53,12 +53,13 @@ void VolumeStream::Poll() {
     session_.Progress(Printable(found->volume + ": " + found->step));
   transfer_ = *found;
   if (transfer_.state != "failed") return;
-  session_.Fail(
-      Printable(absl::StrCat(
-          transfer_.volume,
-          transfer_.switched ? " has the new data, but " : " is unchanged: ",
-          transfer_.error)),
-      Session::kFailed);
+  session_.Because(transfer_.codes)
+      .Fail(
+          Printable(absl::StrCat(transfer_.volume,
+                                 transfer_.switched ? " has the new data, but "
+                                                    : " is unchanged: ",
+                                 transfer_.error)),
+          Session::kFailed);
 }
 
 TaskSummary VolumeStream::AwaitTask() {

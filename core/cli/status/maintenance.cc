@@ -8,7 +8,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
-#include "core/client/causes.h"
 #include "core/client/cluster.h"
 #include "core/client/maintenance.h"
 #include "core/marathon/spec/version.h"
@@ -69,10 +68,9 @@ absl::StatusOr<Value> FindMachine(const std::string& word,
   if (agent) {
     return Value(Value::Object{{"hostname", Value(agent->hostname)}});
   }
-  return client::Because(client::kSilentHostCode,
-                         absl::NotFoundError(absl::StrCat(
-                             "no agent or scheduled machine is named '",
-                             Printable(word), "'; 'mesos agents' lists them")));
+  return absl::NotFoundError(
+      absl::StrCat("no agent or scheduled machine is named '", Printable(word),
+                   "'; 'mesos agents' lists them"));
 }
 
 bool IsInUse(const Value& machine, const Value& agents) {

@@ -9,6 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/marathon/engine/projects/commits.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/http/call.h"
@@ -45,7 +46,8 @@ client::Operation OperationOf(const records::Transfer& transfer) {
 absl::Status EndRollback(const Call& call, const std::string& deployment_id) {
   const auto deployment = call.state().deployments.find(deployment_id);
   if (deployment == call.state().deployments.end())
-    return absl::FailedPreconditionError("The rollback has ended");
+    return client::Because(client::kTooLateCode, absl::FailedPreconditionError(
+                                                     "The rollback has ended"));
   for (const auto& [id, change] : deployment->second.plan->change->specs)
     RETURN_IF_ERROR(Affect(call, id));
   return call.engine.Cancel(deployment_id);
@@ -60,7 +62,9 @@ absl::Status CancelCommit(const Call& call, const records::Operation& commit) {
   }
   const auto running = call.state().deployments.find(commit.deployment());
   if (running == call.state().deployments.end())
-    return absl::FailedPreconditionError("The commit's deployment has ended");
+    return client::Because(
+        client::kTooLateCode,
+        absl::FailedPreconditionError("The commit's deployment has ended"));
   RETURN_IF_ERROR(CheckChange(call, Inverse(*running->second.plan->change)));
   RETURN_IF_ERROR(call.engine.RollBack(commit.deployment()).status());
   call.engine.commits().OnRollback(commit.subject());
@@ -72,7 +76,8 @@ absl::Status CancelById(const Call& call, const std::string& id) {
     if (IdOf(each) != id || !IsWithin(each.subject(), call.id)) continue;
     if (each.state() == each.CANCELLED) return absl::OkStatus();
     if (each.state() != each.RUNNING)
-      return absl::FailedPreconditionError(id + " has ended");
+      return client::Because(client::kTooLateCode,
+                             absl::FailedPreconditionError(id + " has ended"));
     if (each.has_commit()) return CancelCommit(call, each);
     if (each.has_deployment())
       RETURN_IF_ERROR(EndRollback(call, each.deployment()));
@@ -85,7 +90,8 @@ absl::Status CancelById(const Call& call, const std::string& id) {
         call.caller.Check(rights::Right::kAdminister, each.volume()));
     if (OperationOf(each).state == "cancelled") return absl::OkStatus();
     if (each.has_finished_at())
-      return absl::FailedPreconditionError(id + " has ended");
+      return client::Because(client::kTooLateCode,
+                             absl::FailedPreconditionError(id + " has ended"));
     call.engine.transfers().Cancel(each);
     return absl::OkStatus();
   }

@@ -84,7 +84,7 @@ absl::StatusOr<std::vector<std::string>> VolumesToReplace(const Call& call) {
   const RunSpecPtr& spec = workload.active;
   if (!spec || !HasReplicaVolumes(*spec) || !IsReplicated(*spec)) {
     return client::Because(
-        client::Causes{client::kNotFoundCode, client::kLockedCode},
+        client::kNotFoundCode,
         absl::FailedPreconditionError(
             absl::StrCat(call.id,
                          " runs no replicas with volumes of their own; 'mesos "
@@ -94,7 +94,7 @@ absl::StatusOr<std::vector<std::string>> VolumesToReplace(const Call& call) {
   if (!absl::SimpleAtoi(call.query.Last("index").value_or(""), &index) ||
       index < 1 || index > spec->instances) {
     return client::Because(
-        client::Causes{client::kNotFoundCode, client::kLockedCode},
+        client::kNotFoundCode,
         absl::InvalidArgumentError(absl::StrCat(
             call.id, " has ", spec->instances,
             " replicas, and none with that index; see ",

@@ -50,9 +50,11 @@ absl::Status CheckRollbackKeepsData(const Call& call, const Change& change) {
     return absl::OkStatus();
   for (const auto& [id, entry] : change.specs) {
     if (entry.after || !HasPersistentVolumes(*entry.before)) continue;
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the rollback deletes ", id,
-        " and destroys its persistent volumes; add --force to do that"));
+    return client::Because(
+        client::kLosesDataCode,
+        absl::FailedPreconditionError(absl::StrCat(
+            "the rollback deletes ", id,
+            " and destroys its persistent volumes; add --force to do that")));
   }
   return absl::OkStatus();
 }

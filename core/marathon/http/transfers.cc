@@ -188,10 +188,13 @@ absl::Status NoRepositoryFor(const Call& call) {
            std::ranges::count(history.replica_volumes(), call.id) == 0) ||
           !call.Reads(SubjectOfPlan(volume)))
         continue;
-      return absl::FailedPreconditionError(absl::StrCat(
-          call.id, " is part of the backups of ", SubjectOfPlan(volume),
-          IsReplicasKey(volume) ? "; name that service" : "; name that volume",
-          ", or give --repository"));
+      return client::Because(
+          client::kNoBackupCode,
+          absl::FailedPreconditionError(absl::StrCat(
+              call.id, " is part of the backups of ", SubjectOfPlan(volume),
+              IsReplicasKey(volume) ? "; name that service"
+                                    : "; name that volume",
+              ", or give --repository")));
     }
   }
   return client::Because(
@@ -282,19 +285,19 @@ absl::Status CheckDestination(const Call& call, const TransferRecord& record) {
       std::ranges::none_of(agents.all(), [&](const auto& each) {
         return each.second.registered && each.second.agent->IsCalled(to);
       })) {
-    return client::Because(
-        client::kSilentHostCode,
-        absl::NotFoundError(absl::StrCat("No agent has the name or id '", to,
-                                         "'; see 'mesos agents'")));
+    return absl::NotFoundError(absl::StrCat("No agent has the name or id '", to,
+                                            "'; see 'mesos agents'"));
   }
   if (ReplacesReplicas(record) && !record.force() &&
       call.engine.options().volume_retention == io::Duration::zero() &&
       !HasLostAllReplicas(call.state(),
                           *call.catalog().FindSpec(record.service()))) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("The restore would destroy the data of all replicas of ",
-                     record.service(),
-                     ", since --volume_retention_seconds is 0; add --force"));
+    return client::Because(
+        client::kLosesDataCode,
+        absl::FailedPreconditionError(absl::StrCat(
+            "The restore would destroy the data of all replicas of ",
+            record.service(),
+            ", since --volume_retention_seconds is 0; add --force")));
   }
   if (!record.has_new_name()) return CheckNoReplicaIsSetBack(call, record);
   const std::string& name = record.new_name();
@@ -369,8 +372,10 @@ absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
           "The volume of that copy was deleted; add --as=NAME to get the copy "
           "as a new volume");
     if (!all.empty() && !kept.complete && !record.force())
-      return absl::FailedPreconditionError(
-          "That copy is incomplete; --force uses it anyway");
+      return client::Because(
+          client::kLosesDataCode,
+          absl::FailedPreconditionError(
+              "That copy is incomplete; --force uses it anyway"));
   } else if (!request.instance.empty()) {
     std::erase_if(all, [&](const auto& each) {
       return each.copy != request.instance && each.id != request.instance;
@@ -403,8 +408,10 @@ absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
                              absl::FailedPreconditionError(
                                  "The volume is still being created" + hint));
     if (record.kind() == record.MOVE && each.agent->IsCalled(record.to())) {
-      return absl::FailedPreconditionError(
-          absl::StrCat("The volume is on ", record.to(), " already"));
+      return client::Because(
+          client::kExistsCode,
+          absl::FailedPreconditionError(
+              absl::StrCat("The volume is on ", record.to(), " already")));
     }
   }
   return all;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/named_volumes.h"
@@ -106,9 +107,11 @@ absl::StatusOr<ReservationList> VolumesToPurge(const Call& call) {
     }
     if (!kept.empty()) return kept;
     if (state.ReservationsOf(call.id).empty()) return NoneKept(call.id);
-    return absl::FailedPreconditionError(absl::StrCat(
-        call.id,
-        " still has its volumes; delete it first, or name one instance"));
+    return client::Because(
+        client::kInUseCode,
+        absl::FailedPreconditionError(absl::StrCat(
+            call.id,
+            " still has its volumes; delete it first, or name one instance")));
   }
   const auto it = state.reservations.find(*id);
   if (it == state.reservations.end() || it->second.spec_id != call.id ||
@@ -117,9 +120,11 @@ absl::StatusOr<ReservationList> VolumesToPurge(const Call& call) {
         absl::StrCat(call.id, " has no volumes of an instance '", *id, "'"));
   }
   if (UserOf(state, it->second) != nullptr && !it->second.retained()) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("A task may be using the volumes of ", *id,
-                     "; stop the app first, or mark a lost agent as gone"));
+    return client::Because(
+        client::kInUseCode,
+        absl::FailedPreconditionError(absl::StrCat(
+            "A task may be using the volumes of ", *id,
+            "; stop the app first, or mark a lost agent as gone")));
   }
   return ReservationList{&it->second};
 }

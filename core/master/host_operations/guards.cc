@@ -97,7 +97,9 @@ absl::Status CheckAgents(const Context& context,
     return absl::OkStatus();
   const AgentPhase phase = PhaseOf(context, request.agent_id());
   if (!Retires(request) && phase == AgentPhase::kGone)
-    return absl::FailedPreconditionError("the agent has been marked gone");
+    return client::Because(
+        client::kSilentHostCode,
+        absl::FailedPreconditionError("the agent has been marked gone"));
   if (!Retires(request) || request.now() || request.dead() ||
       phase == AgentPhase::kDrained || phase == AgentPhase::kGone) {
     return absl::OkStatus();

@@ -10,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/auth/view_filter.h"
-#include "core/client/causes.h"
 #include "core/json/writer.h"
 #include "core/master/hosts/host_records.h"
 #include "core/master/maintenance/schedule.h"
@@ -209,11 +208,9 @@ absl::StatusOr<std::string> ResolveAgent(const registry::RegistryState& state,
   }
   if (ids.size() == 1) return ids.front();
   if (ids.empty()) {
-    // The registry has no name of an unreachable agent.
-    return client::Because(
-        client::kSilentHostCode,
-        absl::NotFoundError("No agent has this ID or host name; 'mesos agents' "
-                            "lists the agents"));
+    return absl::NotFoundError(
+        "No agent has this ID or host name; 'mesos agents' "
+        "lists the agents");
   }
   return absl::InvalidArgumentError(
       absl::StrCat("Several agents have this host name; use one of the IDs ",

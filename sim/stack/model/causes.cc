@@ -22,12 +22,13 @@ constexpr struct {
     {client::kCancelledCode, kDeploying | kNewCommit | kServerFault},
     {client::kForbiddenCode, kNoRights},
     {client::kNotFoundCode, kMissing},
-    {client::kExistsCode, kExists},
+    {client::kExistsCode, kExists | kTransfer},
     {client::kNoVersionCode, kNoVersion},
     {client::kNoBackupCode, kNoVersion | kNeedsLost},
     {client::kInUseCode, kInUse},
     {client::kLosesDataCode, kLosesData},
-    {client::kTooLateCode, kMissing},
+    // The work has ended, or a host has returned, before the request came.
+    {client::kTooLateCode, kMissing | kDeploying | kTransfer | kFault},
     {client::kUnavailableCode, kServerFault | kNeedsLost | kNoRepository},
     {client::kSilentHostCode, kFault | kNeedsLost},
     {client::kUnconfirmedCode, kFault | kNeedsLost},
@@ -38,7 +39,7 @@ constexpr struct {
     // A process that starts or ends cuts the pause of a backup short.
     {client::kCopyFailedCode,
      kNoRepository | kNeedsLost | kFault | kDefect | kDeploying},
-    {client::kUnfinishedCode, kBlocking},
+    {client::kUnfinishedCode, kBlocking & ~kNotRunning},
     {client::kRepeatedCode, kServerFault},
     // These are from Marathon's admission.
     {"replaced-volume", kLosesData},
@@ -70,21 +71,29 @@ std::string NamesOf(Facts facts) {
   return "[" + names + "]";
 }
 
-Cause CauseOf(const Exit& exit) {
-  if (exit.was_interrupted()) return {.any_of = kBlocking};
-  const auto has = [&](const char* code) { return exit.codes.contains(code); };
-  Cause cause = {.is_refusal = exit.code == 1 &&
-                               !has(client::kUnavailableCode) &&
-                               !has(client::kRepeatedCode) &&
-                               !has(client::kCancelledCode)};
-  // A mistake may be refused with any code.
-  cause.any_of = If(cause.is_refusal, kMistake);
+Cause CauseOf(const std::set<std::string>& codes) {
+  Cause cause;
   for (const auto& [code, any_of] : kMeanings)
-    cause.any_of |= If(has(code), any_of);
-  for (absl::string_view code : exit.codes) {
+    cause.any_of |= If(codes.contains(code), any_of);
+  for (absl::string_view code : codes) {
     if (absl::ConsumePrefix(&code, "app=")) cause.app = std::string(code);
     if (absl::ConsumePrefix(&code, "host=")) cause.host = std::string(code);
   }
+  return cause;
+}
+
+Cause CauseOf(const Exit& exit) {
+  if (exit.was_interrupted()) return {.any_of = kBlocking};
+  const auto has = [&](const char* code) { return exit.codes.contains(code); };
+  Cause cause = CauseOf(exit.codes);
+  cause.is_refusal = exit.code == 1 && !has(client::kUnavailableCode) &&
+                     !has(client::kRepeatedCode) &&
+                     !has(client::kCancelledCode);
+  // A mistake may be refused with any code.
+  cause.any_of |= If(cause.is_refusal, kMistake);
+  // A time limit that names no service may pass while one lacks instances.
+  cause.any_of |=
+      If(has(client::kUnfinishedCode) && cause.app.empty(), kNotRunning);
   return cause;
 }
 

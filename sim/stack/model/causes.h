@@ -5,6 +5,7 @@
 #define QUORATE_SIM_STACK_MODEL_CAUSES_H_
 
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "sim/stack/shell/terminal.h"
@@ -49,6 +50,7 @@ struct Cause {
 };
 // The cause that a failed command states. No fact explains an unknown one.
 Cause CauseOf(const Exit& exit);
+Cause CauseOf(const std::set<std::string>& codes);
 
 }  // namespace quorate::sim::stack::model
 

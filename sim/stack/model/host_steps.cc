@@ -112,7 +112,8 @@ void FollowDrain(Model& m, const Host& host, io::Instant began, Facts facts,
     const std::string id(each["id"].AsString());
     if (is_impatient && m.Chance(75)) {
       // The user's own deactivation outlasts the drain.
-      if (m.Succeeds("operations cancel " + id, facts) && !is_at_once)
+      if (m.Succeeds("operations cancel " + id, facts | kMissing) &&
+          !is_at_once)
         m.checks.Always("a cancelled drain leaves its host active",
                         m.AskMaster(report)["agents"][0]["state"].AsString(
                             "ACTIVE") == "ACTIVE",

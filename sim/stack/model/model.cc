@@ -178,6 +178,14 @@ Exit Model::Run(const std::string& line, Facts facts,
   facts |= If(exit.codes.contains(quorate::client::kUnavailableCode),
               FactsOfJobs(*this));
   facts = FactsOfObject(*this, cause, facts);
+  // The masters do not know the name of an agent that is unreachable.
+  for (const AgentNode* agent : stack.product.cluster.agents()) {
+    if (absl::StrContains(line, agent->ip()) &&
+        exit.codes.contains(quorate::client::kNotFoundCode))
+      facts |= If((FactsOfObject(*this, {.host = agent->ip()}, facts) &
+                   (kFault | kNeedsLost)) != 0,
+                  kMissing);
+  }
   last_output = exit.output;
   was_refused = !exit.status.ok() && cause.is_refusal;
 

@@ -105,10 +105,14 @@ bool ReadOutcomes(Model& m, Project& project) {
         m.Ask(path + rollback)["state"].AsString() != "succeeded" ||
         absl::StrContains(outcome["reason"].AsString(), "stay"))
       project.halfway = project.changing;
+    std::set<std::string> codes;
+    for (const json::Value& code : outcome["codes"].items())
+      codes.emplace(code.AsString());
+    const Facts facts = project.hindrances | FactsOf(m, project);
     m.checks.WhenCalm("a deployment fails only for a cause", began,
-                      ((project.hindrances | FactsOf(m, project)) &
-                       ~(kDeploying | kNotRunning)) != 0,
-                      json::ToText(outcome));
+                      (facts & CauseOf(codes).any_of & ~kNotRunning) != 0,
+                      json::ToText(outcome), "\nthe facts are ",
+                      NamesOf(facts));
   }
   project.deployments.clear();
   project.hindrances = 0;

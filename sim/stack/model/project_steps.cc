@@ -76,6 +76,9 @@ bool MistypePort(Model& m) {
       !file.contains(name) || project.IsDefective(file.at(name)))
     return false;
   Release release = project.ReleaseOf(file.at(name));
+  // A published port that is new has no predecessor to be compared with.
+  if (const int first = project.PortOf(name); m.Has("new port", 50))
+    release.port = release.port == first ? first + 10 : first;
   if (release.port == 0 || release.storage != Storage::kNone) return false;
   CompleteFile(m, project, file);
   release.container = ++m.last_release;
@@ -432,7 +435,7 @@ bool PromoteCanaries(Model& m, Project& project) {
     if (app["canary"]["state"].AsString() != "held") continue;
     m.Completes(absl::StrCat("promote ", app["id"].AsString(),
                              m.Chance(30) ? " --force" : ""),
-                FactsOf(m, project));
+                FactsOf(m, project) | kMissing);  // It may promote itself.
     return true;
   }
   return false;

@@ -114,9 +114,11 @@ void Canaries::OnEvaluated(Workload& workload) {
 
 absl::Status Canaries::Promote(Workload& workload, bool force) {
   if (!workload.canary) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(workload.id, " has no canaries to promote; the label ",
-                     kCanaryInstancesLabel, " holds its next upgrade"));
+    return client::Because(
+        client::kTooLateCode,
+        absl::FailedPreconditionError(
+            absl::StrCat(workload.id, " has no canaries to promote; the label ",
+                         kCanaryInstancesLabel, " holds its next upgrade")));
   }
   if (workload.canary->phase == Canary::Phase::kPromoted)
     return absl::OkStatus();

@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/marathon/catalog/dependencies.h"
 #include "core/marathon/catalog/overlay.h"
 #include "core/marathon/spec/id.h"
@@ -225,9 +226,10 @@ absl::Status CheckReversible(const State& state, const DeploymentPlan& plan) {
   const Change reversal = Inverse(*plan.change);
   const Overlay next(state.catalog, reversal);
   const auto refuse = [](const auto&... effect) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("Undoing this rollback would ", effect...,
-                     "; deploy the definitions again instead"));
+    return client::Because("skipped-migration",
+                           absl::FailedPreconditionError(absl::StrCat(
+                               "Undoing this rollback would ", effect...,
+                               "; deploy the definitions again instead")));
   };
   for (const auto& [id, entry] : reversal.specs) {
     if (!entry.after) continue;

@@ -251,18 +251,22 @@ Transfer::Done Transfer::RunCommand() {
   }
   RETURN_IF_ERROR(inquiry_->Poll());
   if (Lasts(kStallWhileRunning))
-    return absl::DeadlineExceededError("the command of --before does not end");
+    return client::Because(
+        client::kCopyFailedCode,
+        absl::DeadlineExceededError("the command of --before does not end"));
   const volumes::Answer* answer = inquiry_->answer();
   if (answer == nullptr || !answer->has_exit_code()) return false;
   const absl::string_view output = absl::StripAsciiWhitespace(answer->output());
   const int code = answer->exit_code();
   if (code != 0) {
-    return absl::AbortedError(
-        absl::StrCat("the command of --before exited with ", code, ": ", output,
-                     code == kKilledBySigpipe && has_pipe
-                         ? "a pipe was closed early; begin with 'set +o "
-                           "pipefail;' to allow that"
-                         : ""));
+    return client::Because(
+        client::kCopyFailedCode,
+        absl::AbortedError(absl::StrCat(
+            "the command of --before exited with ", code, ": ", output,
+            code == kKilledBySigpipe && has_pipe
+                ? "a pipe was closed early; begin with 'set +o "
+                  "pipefail;' to allow that"
+                : "")));
   }
   if (has_pipe && !output.empty())
     record_.add_warnings(
@@ -350,7 +354,7 @@ Transfer::Done Transfer::TakeSnapshot() {
     if (task_->plan().repetition + 1 < kMaxPauses)
       return Then({steps_[step_ - 1], steps_[step_]});
     return client::Because(
-        client::kNotRunningCode,
+        client::kCopyFailedCode,
         absl::AbortedError("a user of the volume started or ended during each "
                            "pause; try again, "
                            "or add "
@@ -368,9 +372,11 @@ Transfer::Done Transfer::DoWithoutSnapshot(const absl::Status& cause) {
     return cause;
   if (absl::IsResourceExhausted(cause) && record_.settings().has_stop() &&
       !volume_->Users().empty()) {
-    return absl::ResourceExhaustedError(absl::StrCat(
-        cause.message(),
-        "; --stop needs no local copy, but stops its users during the upload"));
+    return client::Because(client::kNoRoomCode,
+                           absl::ResourceExhaustedError(absl::StrCat(
+                               cause.message(),
+                               "; --stop needs no local copy, but stops its "
+                               "users during the upload")));
   }
   ReleaseSnapshot();
   record_.add_warnings(absl::StrCat(
@@ -404,9 +410,10 @@ Transfer::Done Transfer::Upload() {
   if (!done.ok() || !*done) return done;
   // A file that a running app has deleted is not reported.
   if (const auto file = task_->Said("unreadable")) {
-    return absl::DataLossError(
-        absl::StrCat("a file cannot be read; check the disk of ",
-                     source_.agent->name(), ": ", *file));
+    return client::Because(client::kCopyFailedCode,
+                           absl::DataLossError(absl::StrCat(
+                               "a file cannot be read; check the disk of ",
+                               source_.agent->name(), ": ", *file)));
   }
   unchanged_ = task_->Said("files") == "unchanged";
   record_.set_same_disk(task_->Said("disk") == "shared");

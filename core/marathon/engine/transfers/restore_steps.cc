@@ -146,10 +146,12 @@ Transfer::Done Transfer::FindBackup() {
     const bool asked_for =
         !record_.refuses_torn() && (backup_.live || record_.settings().live());
     if (!asked_for && !record_.force() && !record_.has_new_name()) {
-      return absl::FailedPreconditionError(
-          torn +
-          "; get its dump with --as=NAME, or add --force to start the "
-          "app on these files");
+      return client::Because(
+          client::kLosesDataCode,
+          absl::FailedPreconditionError(
+              torn +
+              "; get its dump with --as=NAME, or add --force to start the "
+              "app on these files"));
     }
     record_.add_warnings(torn);
   }
@@ -234,7 +236,7 @@ Transfer::Done Transfer::CheckFormerHost() {
   if (record_.scope() == kRootId &&
       (former_host_ == HostPresence::Verdict::kAnswers ||
        (std::ranges::any_of(other_hosts_, answers) && !IsServiceLost())))
-    return client::Because(client::kSilentHostCode,
+    return client::Because(client::kTooLateCode,
                            absl::AbortedError("its host answers again"));
   Done known = CheckHost(former_host_, record_.from());
   return known.ok() && *known ? CheckOtherHosts() : known;
