@@ -1,5 +1,6 @@
 #include "sim/stack/model/ambush.h"
 
+#include <set>
 #include <utility>
 
 #include "core/master/state/cluster.h"
@@ -13,24 +14,25 @@ constexpr io::Duration kPatienceOfAmbush = 20s;
 // A failover, and the launch after it.
 constexpr io::Duration kTimeToResumeLaunch = 40s;
 
-// Returns the id of a task that has yet to start, or "". `id` selects one.
-std::string FindStagingTask(Model& m, const std::string& id = "") {
+// Returns the ids of the tasks that have yet to start.
+std::set<std::string> StagingTasks(Model& m) {
+  std::set<std::string> ids;
   MasterNode* const leader = m.stack.product.cluster.Leader();
-  if (leader == nullptr) return "";
+  if (leader == nullptr) return ids;
   for (const auto& [framework_id, framework] :
        leader->role()->cluster().frameworks()) {
     for (const auto& [task_id, task] : framework->tasks) {
-      if (task.info.state() == mesos::v1::TASK_STAGING &&
-          (id.empty() || id == task_id))
-        return task_id;
+      if (task.info.state() == mesos::v1::TASK_STAGING ||
+          task.info.state() == mesos::v1::TASK_STARTING)
+        ids.insert(task_id);
     }
   }
-  return "";
+  return ids;
 }
 
 }  // namespace
 
-void Ambush::Prepare() {
+void Ambush::Prepare(bool is_masters_work) {
   if (std::exchange(prepared_for_, m_.step_began()) == m_.step_began() ||
       m_.is_careful() || !m_.Has("ambush", m_.Knob("steps-ambush")))
     return;
@@ -38,6 +40,7 @@ void Ambush::Prepare() {
   plan_ = {.moment = static_cast<Moment>(random->Below(3)), .since = m_.now()};
   const io::Duration latest = random->Below(2) == 0 ? 3s : 14s;
   plan_->delay = random->Between(0s, latest);
+  if (is_masters_work) plan_->moment = Moment::kTime;
   plan_->hits_master = plan_->moment == Moment::kTime;
   plan_->silence = random->Between(0s, 6s);
   plan_->slow_agents = random->Next();
@@ -57,7 +60,7 @@ void Ambush::Watch() {
   if (m_.now() > plan_->since + kPatienceOfAmbush) return plan_.reset();
   if (plan_->moment == Moment::kTime
           ? m_.now() >= plan_->since + plan_->delay
-          : plan_->moment == Moment::kLaunch && !FindStagingTask(m_).empty())
+          : plan_->moment == Moment::kLaunch && !StagingTasks(m_).empty())
     Trigger();
 }
 
@@ -75,8 +78,7 @@ void Ambush::Strike(const Plan& plan) {
                            ? static_cast<Node*>(product.cluster.Leader())
                            : product.marathon.Leader();
   if (victim == nullptr) return;
-  if (const std::string task = FindStagingTask(m_); !task.empty())
-    AwaitLaunch(task);
+  AwaitLaunches();
   if (plan.hits_master) {
     m_.Restart(*victim);
     uint64_t bits = plan.slow_agents;
@@ -90,6 +92,7 @@ void Ambush::Strike(const Plan& plan) {
       if (!victim->paused() || !victim->running() ||
           m_.stack.faults.IsLost(*victim))
         return;
+      AwaitLaunches();
       victim->Resume();
       m_.Restart(*victim);
     });
@@ -106,14 +109,17 @@ void Ambush::Silence(Node& node, io::Duration time) {
   is_striking_ = false;
 }
 
-void Ambush::AwaitLaunch(const std::string& task) {
+void Ambush::AwaitLaunches() {
   if (m_.Obstructions() != 0) return;
   m_.stack.world.After(
-      kTimeToResumeLaunch, "a launch is due", [this, task, began = m_.now()] {
-        if (m_.checks.IsSoundSince(began) &&
-            (m_.Obstructions() & (kNoRegistry | kNoSecret)) == 0)
+      kTimeToResumeLaunch, "the launches are due",
+      [this, before = StagingTasks(m_), began = m_.now()] {
+        if (!m_.checks.IsSoundSince(began) ||
+            (m_.Obstructions() & (kNoRegistry | kNoSecret)) != 0)
+          return;
+        for (const std::string& task : StagingTasks(m_))
           m_.checks.Always("a launch goes on after a failover",
-                           FindStagingTask(m_, task).empty(), task);
+                           !before.contains(task), task);
       });
 }
 

@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <string>
 
 #include "io/clock.h"
 #include "sim/cluster/node.h"
@@ -22,7 +21,8 @@ class Ambush {
   explicit Ambush(Model& model) : m_(model) {}
 
   // Precedes each command. Some steps get an ambush, which replaces the last.
-  void Prepare();
+  // It hits the master if the master carries the command out.
+  void Prepare(bool is_masters_work);
   void OnProcessEnded();
   bool is_striking() const { return is_striking_; }
 
@@ -44,7 +44,7 @@ class Ambush {
   void Trigger();
   void Strike(const Plan& plan);
   void Silence(Node& node, io::Duration time);
-  void AwaitLaunch(const std::string& task);
+  void AwaitLaunches();
 
   Model& m_;
   std::optional<Plan> plan_;

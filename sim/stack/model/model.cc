@@ -166,7 +166,7 @@ Exit Model::Run(const std::string& line, Facts facts,
   if (is_short() && !is_careful_ &&
       ((facts & kBlocking) != 0 || !checks.is_calm()))
     options.interrupt_after = Has("waits", 30) ? 50s : 15s;
-  ambush.Prepare();
+  ambush.Prepare(line.starts_with("drain"));
   const Exit exit = stack.mesos.Run(line, options);
   step_.Begin(absl::StrCat(
       "exit ", exit.code, ": ",

@@ -180,6 +180,8 @@ void Tracker::SetEvacuating(Instance& instance, bool evacuating) {
                     instance.move_requested
                         ? "a drain or a rebalancing moves it off this host"
                         : "it leaves this host before the maintenance");
+    if (context_.services)
+      context_.services->OnEvacuating(context_.state.WorkloadOf(instance));
   }
   Update(instance, [&] { instance.evacuating = evacuating; });
 }

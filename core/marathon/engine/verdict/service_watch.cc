@@ -446,6 +446,13 @@ void ServiceWatch::OnActivated(Workload& workload, const RunSpecPtr& old) {
   record.waived.clear();
 }
 
+void ServiceWatch::OnEvacuating(const Workload& workload) {
+  if (!IsWatched(workload.active)) return;
+  // A move that stops first leaves no later chance to ask.
+  for (const auto& [id, each] : workload.instances.all())
+    EntryOf(workload).survey.Ask(each, kDoubtfulPoll);
+}
+
 void ServiceWatch::RenewDeadline(const Workload& workload) {
   if (!IsWatched(workload.active) || routes_.TakenPortOf(workload.id).empty())
     return;

@@ -59,6 +59,8 @@ class ServiceWatch {
 
   // `old`, which may be null, was the active definition until now.
   void OnActivated(Workload& workload, const RunSpecPtr& old);
+  // An instance is about to leave its host, and its successor owes its ports.
+  void OnEvacuating(const Workload& workload);
   // Gives a port that another program holds its whole time again. A stored
   // failure stays a problem meanwhile.
   void RenewDeadline(const Workload& workload);
