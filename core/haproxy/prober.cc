@@ -1,5 +1,6 @@
 #include "core/haproxy/prober.h"
 
+#include <algorithm>
 #include <chrono>
 #include <set>
 #include <utility>
@@ -15,6 +16,22 @@ constexpr io::Duration kProbePause = std::chrono::milliseconds(200);
 constexpr io::Duration kProbePauseAfterDeployment = std::chrono::seconds(2);
 // This limits the retries to 500 a second.
 constexpr io::Duration kPausePerProbe = std::chrono::milliseconds(2);
+
+// The servers of the versions that get no request while older ones serve; see
+// versions.h. Marathon stops the older ones only after a probe of these.
+std::set<io::Endpoint> WithheldServers(const Service& service,
+                                       const std::set<io::Endpoint>& used) {
+  std::set<io::Endpoint> withheld;
+  for (const Service& version : service.versions) {
+    std::set<io::Endpoint> own;
+    for (const auto& port : version.ports)
+      own.insert(port.servers.begin(), port.servers.end());
+    if (std::ranges::none_of(
+            own, [&](const auto& each) { return used.contains(each); }))
+      withheld.merge(own);
+  }
+  return withheld;
+}
 
 }  // namespace
 
@@ -41,6 +58,12 @@ void Prober::OnSettled(const Services& services, const Config& config) {
         if (probe_count_ < kMaxProbes && servers.insert(server).second)
           ++probe_count_;
       }
+    }
+  }
+  for (auto& [id, servers] : wanted) {
+    for (const io::Endpoint& each : WithheldServers(services.at(id), servers)) {
+      if (probe_count_ < kMaxProbes && servers.insert(each).second)
+        ++probe_count_;
     }
   }
   std::erase_if(apps_,

@@ -49,6 +49,16 @@ SCENARIO(History, AGlobalServiceRollsBackTwiceWhileAHostIsOff) {
   EXPECT_SOON(ReleasesOfWeb(s) == "1 1 1", 3min);
 }
 
+SCENARIO(History, ARollbackToAnEqualVersionDecidesTheNextOne) {
+  Stall s(world);
+  for (const int release : {1, 2, 3, 2})
+    s.Expect(s.Run(WithRelease(release, "init: false"), {}), true, "succeeded");
+  s.Expect(s.stack.mesos.Run("rollback stall 2"), true, "succeeded");
+  s.Expect(s.stack.mesos.Run("rollback stall 2"), true, "nothing to change");
+  s.Expect(s.stack.mesos.Run("rollback stall"), true, "succeeded");
+  EXPECT_NOW(ReleasesOfWeb(s) == "1");
+}
+
 SCENARIO(History, ScalingDisplacesNoRevision) {
   Stall s(world);
   const std::string keys = "deploy: {update_config: {monitor: 1s}}";

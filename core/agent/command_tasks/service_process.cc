@@ -189,6 +189,9 @@ void ServiceProcess::RestartAfter(io::Duration delay) {
 
 bool ServiceProcess::OnUnhealthy(const std::string& message) {
   const ServiceSettings::OnUnhealthy action = settings_.on_unhealthy();
+  // Other hosts then avoid it, even while no Marathon leads.
+  if (std::exchange(serving_, false))
+    context_.containerizer.SetServing(context_.container_id, false);
   if (action == ServiceSettings::LEAVE_RUNNING ||
       report().rule().max_failures() == 1 ||
       (action == ServiceSettings::RESTART_IF_IT_WAS_HEALTHY &&

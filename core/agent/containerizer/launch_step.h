@@ -213,7 +213,7 @@ class LaunchStep {
   // what ended with it. It may have been prepared by an earlier agent.
   virtual void PrepareRestart(Launch&, Done done) { done(absl::OkStatus()); }
 
-  // Says whether a container that is being restarted should get connections.
+  // Says whether a restarting or unhealthy container should get connections.
   virtual void SetServing(const Launch&, bool /*serving*/) {}
 
   // `config.volumes` of a running container have changed from `before`. The

@@ -182,6 +182,8 @@ json::Value ReportResult(Session& session, const DeployResult& result) {
 }
 
 void ExitWith(Session& session, const DeployResult& result) {
+  if (result.kind != DeployResult::Kind::kSucceeded)
+    session.Because(result.codes);
   session.Show(ReportResult(session, result), {});
   session.Exit(result.kind == DeployResult::Kind::kSucceeded
                    ? Session::kOk

@@ -323,7 +323,9 @@ void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
   if (!submitted_ && HasTwoWriters(dry_run.source) && options_.confirm &&
       !options_.confirm(kTwoWritersQuestion))
     return Finish(Kind::kError, "nothing was changed");
-  changes.empty() ? Inspect() : Submit();
+  // A rollback to equal definitions decides where the next one leads.
+  changes.empty() && !dry_run.source["changesRevisions"].AsBool() ? Inspect()
+                                                                  : Submit();
 }
 
 void Deployer::OnUploaded(const client::Answer<Uploaded>& /*answer*/) {

@@ -347,6 +347,10 @@ http::Response DryRunResponse(const Call& call, const Admitted& admitted) {
                        item.Put("codes", admitted.warning_codes.at(own.first));
                      });
     out.PutEachIfAny("consequences", admitted.consequences, WriteConsequence);
+    if (std::ranges::any_of(change.restored_revisions, [&](const auto& each) {
+          return state.revisions.at(each.first).head != each.second;
+        }))
+      out.Put("changesRevisions", true);
     out.Put("volumeRetentionSeconds",
             call.engine.options().volume_retention / std::chrono::seconds(1));
   });

@@ -15,7 +15,6 @@
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/projects/project_jobs.h"
 #include "core/marathon/engine/projects/projects.h"
-#include "core/marathon/engine/projects/rollback_choice.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/verdict/holds.h"
 #include "core/marathon/engine/verdict/summary.h"
@@ -23,6 +22,7 @@
 #include "core/marathon/engine/volumes/written_files.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/handlers.h"
+#include "core/marathon/http/projects.h"
 #include "core/marathon/http/sources.h"
 #include "core/marathon/http/transfers.h"
 #include "core/marathon/spec/modes.h"
@@ -64,11 +64,7 @@ bool WasJustUpgraded(const Call& call, const Workload& workload) {
   return call.clock.WallNow() - tree.head < std::chrono::hours(1) &&
          !tree.periods.empty() && tree.periods.rbegin()->first == tree.head &&
          !ProjectOf(workload.active).empty() &&
-         !RollbackChooser(call.state(), call.engine.projects(),
-                          call.engine.commits(), workload.id)
-              .Choose()
-              .value_or(RollbackChoice())
-              .version.empty();
+         handlers::CanRestoreEarlierVersion(call, workload.id);
 }
 
 void AddAppProblem(const Call& call, const Workload& workload,

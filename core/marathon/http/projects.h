@@ -22,6 +22,8 @@ http::Response RenewLease(const Call& call);
 
 http::Response ListRevisions(const Call& call);
 http::Response GetRollback(const Call& call);
+// Whether a rollback of `id` would restore a version, and pass its checks.
+bool CanRestoreEarlierVersion(const Call& reader, const std::string& id);
 http::Response PostRollback(const Call& call);
 
 }  // namespace handlers

@@ -145,28 +145,37 @@ absl::StatusOr<Change> RestoreDefinitions(const Call& call,
   return change;
 }
 
+Intent IntentToRestore(const Call& call,
+                       const absl::StatusOr<Restoration>& restoration) {
+  Intent intent = IntentOf(call);
+  intent.verify = call.query.Flag("verify", true);
+  intent.client_guards_volumes = false;
+  intent.is_rollback = true;
+  // A service's own rollback passes the checks of its project too.
+  if (!ChooserOf(call).project_id().empty()) intent.project.emplace();
+  for (const std::string& id : ServiceIdsOf(call.catalog(), call.id)) {
+    if (restoration.ok() && !restoration->services.contains(id))
+      intent.project->orphans.insert(id);
+  }
+  return intent;
+}
+
+RequestEdit EditToRestore(const Call& call,
+                          const absl::StatusOr<Restoration>& restoration) {
+  return [&](const EditContext& context) -> absl::StatusOr<Change> {
+    RETURN_IF_ERROR(restoration.status());
+    return RestoreDefinitions(call, context, *restoration);
+  };
+}
+
 http::Response RestoreEarlierVersion(const Call& call,
                                      const std::string& name) {
   const RollbackChooser chooser = ChooserOf(call);
   const std::string& project = chooser.project_id();
   const absl::StatusOr<Restoration> restoration =
       chooser.Find(name, !call.query.Flag("keepInstances", true));
-  Intent intent = IntentOf(call);
-  intent.verify = call.query.Flag("verify", true);
-  intent.client_guards_volumes = false;
-  intent.is_rollback = true;
-  // A service's own rollback passes the checks of its project too.
-  if (!project.empty()) intent.project.emplace();
-  for (const std::string& id : ServiceIdsOf(call.catalog(), call.id)) {
-    if (restoration.ok() && !restoration->services.contains(id))
-      intent.project->orphans.insert(id);
-  }
   return Deploy(
-      call,
-      [&](const EditContext& context) -> absl::StatusOr<Change> {
-        RETURN_IF_ERROR(restoration.status());
-        return RestoreDefinitions(call, context, *restoration);
-      },
+      call, EditToRestore(call, restoration),
       [&](const Submitted& submitted) {
         if (!project.empty())
           call.engine.projects().OnRollback(project, restoration->version);
@@ -175,7 +184,7 @@ http::Response RestoreEarlierVersion(const Call& call,
         call.engine.commits().OnRollback(project);
         return DeploymentResult(submitted);
       },
-      intent);
+      IntentToRestore(call, restoration));
 }
 
 // If the build has just ended, the answer names the deployment to undo instead.
@@ -205,6 +214,32 @@ http::Response CancelBuild(const Call& call, const std::string& id) {
 }
 
 }  // namespace
+
+bool CanRestoreEarlierVersion(const Call& reader, const std::string& id) {
+  // The answer is the same for every reader, whatever its rights.
+  std::set<std::string> affected;
+  const Call call{.engine = reader.engine,
+                  .events = reader.events,
+                  .warnings = reader.warnings,
+                  .balancers = reader.balancers,
+                  .name_servers = reader.name_servers,
+                  .shell = reader.shell,
+                  .clock = reader.clock,
+                  .rules = reader.rules,
+                  .request = reader.request,
+                  .caller = rights::Caller(),
+                  .affected = affected,
+                  .query = reader.query,
+                  .id = id};
+  const RollbackChooser chooser = ChooserOf(call);
+  const absl::StatusOr<RollbackChoice> choice = chooser.Choose();
+  if (!choice.ok() || choice->version.empty()) return false;
+  const absl::StatusOr<Restoration> restoration =
+      chooser.Find(choice->version, false);
+  return Admit(call, EditToRestore(call, restoration),
+               IntentToRestore(call, restoration))
+      .ok();
+}
 
 http::Response GetRollback(const Call& call) {
   const absl::StatusOr<RollbackChoice> choice = ChooseRollback(call);

@@ -51,6 +51,7 @@ constexpr struct {
     {"missing-secret", kNoSecret},
     {"skipped-migration", kDeploying | kNotRunning | kDefect},
     {"needed-replica", kNotAllRun | kLosesData},
+    {"full-disk", kFault},
     {"host-port", kNeedsLost | kDrained | kFault},
 };
 

@@ -50,13 +50,17 @@ bool SickenWithoutMarathon(Model& m) {
       sick.release->storage != Storage::kNone ||
       sick.release->has_own_addresses || !project.steady.contains(name))
     return false;
+  // A name whose other instances are withdrawn has no alternative.
+  const Instance& caller = *others[0];
+  if (!m.traffic.Resolve(project, caller, name)
+           .contains(m.programs.Of(caller).address))
+    return false;
   constexpr io::Duration kTime = 25s;
   const io::Instant began = m.now();
   const Defect defect =
       sick.release->has_health_check ? Defect::kUnhealthy : Defect::kCrashes;
   StallMarathons(m, kTime);
   BeginEpisode(m, {defect, victim->app, victim->host, began, began + kTime});
-  const Instance& caller = *others[0];
   bool is_avoided = false;
   for (; !is_avoided && m.now() < began + kTime && !m.stack.world.failure();
        m.stack.world.RunFor(250ms)) {

@@ -197,12 +197,22 @@ bool MayDifferBesideRelease(const Project& project, const State& file,
     return each.contains("db") &&
            project.ReleaseOf(each.at("db")).has_health_check;
   };
+  // A rollback of db alone leaves the conditions of its dependants as they are.
+  bool has_other_check = has_check(state) != has_check(file);
+  for (const auto& [number, version] : project.history.rules.versions) {
+    const auto db = version.stacks.find("db");
+    if (db == version.stacks.end() || db->second.empty()) continue;
+    const int then = db->second.back().definition.release;
+    has_other_check |=
+        then != 0 &&
+        project.releases.at(then).has_health_check != has_check(file);
+  }
   // The API has yet to show a service that the last command has added.
   if (!project.history.rules.services.contains(name)) return true;
   const specification::Service& known = project.history.rules.services.at(name);
   return project.labelled_pods.contains(name) || release.is_built ||
          release.moves_tag ||
-         (!release.needs_db.empty() && has_check(state) != has_check(file)) ||
+         (release.needs_db == "healthy" && has_other_check) ||
          state.contains(kMigration) != file.contains(kMigration) ||
          (!project.is_group &&
           known.revision().replicas != file.at(name).replicas &&

@@ -195,6 +195,12 @@ void Projects::OnChange(const Change& change) {
     }
     context_.journal.Save(id, tree);
   }
+  if (!change.specs.empty()) return;
+  // A rollback to equal definitions has nothing to deploy, or to undo.
+  for (const auto& [id, revision] : change.restored_revisions) {
+    ReturnInPlace(state.revisions.at(id), revision);
+    context_.journal.Save(id, state.revisions.at(id));
+  }
 }
 
 void Projects::OnRequest(const Change& change, const std::string& user) {
