@@ -68,8 +68,10 @@ void ServiceProcess::OnUpdate(mesos::v1::TaskStatus& status,
     record_.set_was_healthy(true);
     context_.save();
   }
-  const bool serving = report().state() != Report::DOWN &&
-                       (serving_ || status.healthy() || !has_health_check);
+  // Other hosts avoid an unhealthy process even while no Marathon leads.
+  const bool serving =
+      report().state() != Report::DOWN &&
+      (status.has_healthy() ? status.healthy() : serving_ || !has_health_check);
   if (std::exchange(serving_, serving) != serving)
     context_.containerizer.SetServing(context_.container_id, serving);
 }
@@ -189,9 +191,6 @@ void ServiceProcess::RestartAfter(io::Duration delay) {
 
 bool ServiceProcess::OnUnhealthy(const std::string& message) {
   const ServiceSettings::OnUnhealthy action = settings_.on_unhealthy();
-  // Other hosts then avoid it, even while no Marathon leads.
-  if (std::exchange(serving_, false))
-    context_.containerizer.SetServing(context_.container_id, false);
   if (action == ServiceSettings::LEAVE_RUNNING ||
       report().rule().max_failures() == 1 ||
       (action == ServiceSettings::RESTART_IF_IT_WAS_HEALTHY &&

@@ -109,9 +109,8 @@ bool ChangesInstances(const client::Change& change) {
 }
 
 bool ChangesDefinition(const client::Change& change) {
-  return change.kind == "scale"
-             ? !std::ranges::all_of(change.fields, IsOfInstances)
-             : change.kind != "delete";
+  return change.kind != "scale" ||
+         !std::ranges::all_of(change.fields, IsOfInstances);
 }
 
 std::vector<std::string> ShownChanges(const client::DryRun& dry_run,
@@ -419,15 +418,17 @@ void Deployer::Recheck() {
 void Deployer::OnRechecked(const client::Answer<client::DryRun>& dry_run) {
   for (const client::Change& change : dry_run.changes) {
     if (!ChangesDefinition(change) || Changes(preview_, change.id)) continue;
-    return Finish(
-        Kind::kFailed,
-        absl::StrCat(Printable(change.id),
-                     " does not have the file's definition, because another "
-                     "deployment has changed it or rolled it back; ",
-                     problems::Advice(problems::Remedy::kExplainApp,
-                                      Printable(change.id)),
-                     " tells more"),
-        {client::kSupersededCode});
+    return Finish(Kind::kFailed,
+                  absl::StrCat(Printable(change.id),
+                               change.kind == "delete"
+                                   ? " exists although the file omits it"
+                                   : " does not have the file's definition",
+                               ", because another "
+                               "deployment has changed it or rolled it back; ",
+                               problems::Advice(problems::Remedy::kExplainApp,
+                                                Printable(change.id)),
+                               " tells more"),
+                  {client::kSupersededCode});
   }
   Finish(Kind::kSucceeded, success_);
 }

@@ -95,6 +95,12 @@ void AnnounceOutages(Review& review) {
     const int running = CountReplaced(review.state, entry);
     if (running == 0 || FewestServing(entry, running) > 0) continue;
     const RunSpec& spec = *entry.after;
+    const auto& restored = review.change.restored_revisions;
+    if (restored.contains(id) &&
+        OutgrowsItsStrategy(
+            spec,
+            review.state.revisions.at(id).all.at(restored.at(id)).replicas))
+      continue;
     if (!PoliciesOf(spec).restarts_in_place || spec.instances != 1 ||
         ConfigDiffers(*entry.before, spec)) {
       review.Announce(Consequence::Kind::kOutage, id,

@@ -91,7 +91,11 @@ void Supervisor::StopSurplus(Workload& workload) {
   for (Instance* replaced :
        ChooseExpired(workload.instances, workload.Wanted()))
     tracker_.Decommission(*replaced);
-  std::vector<Instance*> victims = VictimsOf(workload);
+  const auto tree = context_.state.revisions.find(workload.id);
+  const bool is_known =
+      tree != context_.state.revisions.end() && !tree->second.is_deleted;
+  std::vector<Instance*> victims =
+      VictimsOf(workload, is_known ? tree->second.current().replicas : 0);
   if (!UnstartedDependency(context_.state, workload).empty()) victims.clear();
   std::erase_if(victims, [&](const Instance* each) {
     return ServesUntilHostAnswers(workload, *each);

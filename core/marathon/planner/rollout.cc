@@ -12,6 +12,7 @@
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/policy.h"
+#include "core/marathon/spec/service_policies.h"
 #include "core/marathon/state/replicas.h"
 #include "core/marathon/state/suspects.h"
 
@@ -253,6 +254,11 @@ int Room(const InstanceSet& instances, const RunSpec& spec) {
 }
 
 }  // namespace
+
+bool OutgrowsItsStrategy(const RunSpec& spec, int declared_replicas) {
+  return PoliciesOf(spec).joins_project && declared_replicas == 1 &&
+         spec.instances > 1 && spec.upgrade.minimum_health_capacity == 0;
+}
 
 Capacity CapacityOf(const RunSpec& spec) {
   const double count = spec.instances;

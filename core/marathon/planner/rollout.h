@@ -42,6 +42,9 @@ struct Capacity {
 // If the strategy leaves no room to replace an instance, the maximum is raised
 // by one; with persistent volumes, the minimum is lowered by one instead.
 Capacity CapacityOf(const RunSpec& spec);
+// For a file with one replica, "one at a time" becomes the capacity 0. That
+// would stop all replicas at once after the service has been scaled.
+bool OutgrowsItsStrategy(const RunSpec& spec, int declared_replicas);
 
 enum class Mode {
   kMaintain,  // Outdated instances count toward spec.instances.

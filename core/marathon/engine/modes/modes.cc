@@ -46,8 +46,12 @@ bool HandsOverFiles(const Workload& workload) {
 // `spec`, with the strategy of the present rollout. Only a container that has
 // ended can hand over all of its files, so a restart stops each instance before
 // it starts the next, while the other replicas serve.
-RunSpecPtr WithPresentStrategy(const Workload& workload, RunSpecPtr spec) {
-  if (!spec || spec->instances == 0 || !HandsOverFiles(workload)) return spec;
+RunSpecPtr WithPresentStrategy(const Workload& workload, RunSpecPtr spec,
+                               int declared_replicas = 0) {
+  if (!spec || spec->instances == 0 ||
+      !(HandsOverFiles(workload) ||
+        OutgrowsItsStrategy(*spec, declared_replicas)))
+    return spec;
   auto restarted = std::make_shared<RunSpec>(*spec);
   restarted->upgrade.maximum_over_capacity = 0;
   const int minimum = CapacityOf(*spec).minimum_healthy;
@@ -102,15 +106,18 @@ Launches LaunchesOf(const Workload& workload) {
   return {stable, missing.stable};
 }
 
-std::vector<Instance*> VictimsOf(const Workload& workload) {
+std::vector<Instance*> VictimsOf(const Workload& workload,
+                                 int declared_replicas) {
   const RunSpecPtr& spec = workload.active;
   if (spec && RunsOnce(*spec)) return ChooseUnwantedRuns(workload);
   if (spec && RunsOnEveryAgent(*spec) && spec->instances > 0)
     return ChooseKillsOnEveryAgent(workload);
   if (!workload.AwaitsPromotion()) {
-    return ChooseKills(workload.instances,
-                       WithPresentStrategy(workload, workload.Target()).get(),
-                       ModeOf(workload));
+    return ChooseKills(
+        workload.instances,
+        WithPresentStrategy(workload, workload.Target(), declared_replicas)
+            .get(),
+        ModeOf(workload));
   }
   const RunSpecPtr planned = WithPresentStrategy(workload, spec);
   return ChooseKills(workload.instances, *planned,

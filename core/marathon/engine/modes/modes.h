@@ -19,7 +19,9 @@ struct Launches {
 
 // The instances to launch and to kill now.
 Launches LaunchesOf(const Workload& workload);
-std::vector<Instance*> VictimsOf(const Workload& workload);
+// `declared_replicas` is what the service's file has asked for, or 0.
+std::vector<Instance*> VictimsOf(const Workload& workload,
+                                 int declared_replicas);
 
 // The caller of the next three functions saves the workload.
 
