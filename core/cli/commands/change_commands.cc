@@ -186,6 +186,13 @@ std::string LocalProjectToRollBack(Session& session,
   return id;
 }
 
+void RequireAdmission(Session& session, const DefinitionFile& request,
+                      const DeployOptions& options) {
+  const DeployResult trial = PreviewSilently(session, request, options);
+  if (trial.kind == DeployResult::Kind::kError)
+    session.Because(trial.codes).Fail(trial.message);
+}
+
 std::string DescribeRollback(const client::RollbackChoice& choice,
                              const std::string& id) {
   if (!choice.deployment.empty())
@@ -480,7 +487,7 @@ void Rollback(Session& session) {
       project.ok() && ExpandServiceName(session, words[0]) == words[0];
   const Workload app =
       is_project ? Workload{.id = project->id} : FindApp(session, words[0]);
-  std::string target = "/v2/quorate/rollback" + client::IdPath(app.id);
+  const std::string target = "/v2/quorate/rollback" + client::IdPath(app.id);
   const auto answer = session.AskMarathon<client::RollbackChoice>(
       {.target = version.empty()
                      ? target
@@ -490,23 +497,28 @@ void Rollback(Session& session) {
   auto choice = session.Check(answer);
   const std::string project_id(is_project ? app.id
                                           : marathon::ParentId(app.id));
-  if (choice.source["operation"].is_string())
+  const auto request = [&] {
+    const bool undoes = !choice.deployment.empty();
+    return DefinitionFile{
+        absl::StrCat(
+            target, QueryOfVerifiedRoute(flags.options()),
+            replace_volumes ? "replaceVolumes=true&" : "",
+            undoes ? "deployment=" : "version=",
+            http::PercentEncode(undoes ? choice.deployment : choice.version),
+            "&"),
+        "", is_project ? project->services : std::vector{app.id}, "POST"};
+  };
+  if (choice.source["operation"].is_string()) {
+    // A rollback that is refused must leave the commit alone.
+    if (!version.empty()) RequireAdmission(session, request(), flags.options());
     CancelCommitInBuild(session, target, project_id, flags.options().dry_run,
                         choice);
+  }
   if (!choice.obstacle.empty())
     session.Because(choice.codes).Fail(Printable(choice.obstacle));
-  const bool undoes = !choice.deployment.empty();
   session.Progress(Printable(DescribeRollback(choice, app.id)));
-  absl::StrAppend(
-      &target, QueryOfVerifiedRoute(flags.options()),
-      replace_volumes ? "replaceVolumes=true&" : "",
-      undoes ? "deployment=" : "version=",
-      http::PercentEncode(undoes ? choice.deployment : choice.version), "&");
-  const DeployResult result = RunDeployment(
-      session,
-      {target, "", is_project ? project->services : std::vector{app.id},
-       "POST"},
-      flags.options());
+  const DeployResult result =
+      RunDeployment(session, request(), flags.options());
   if (project_id != marathon::kRootId)
     AwaitOverruledPushes(session, project_id);
   ExitWith(session, result);

@@ -87,6 +87,7 @@ bool MistypePort(Model& m) {
   release.may_have_worked = release.has_udp = release.publishes_metrics =
       release.has_canary = false;
   release.host_name = "";
+  release.host_port = 0;  // One open port would leave it at a warning.
   release.order = "start-first";
   if (m.is_short()) release.deadline_seconds = 15;
   project.releases[release.container] = release;
