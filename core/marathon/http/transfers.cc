@@ -353,6 +353,29 @@ absl::Status TransferIsInTheWay(const TransferRecord& other) {
                            other.volume()))));
 }
 
+absl::Status CheckSeries(const Call& call, const TransferRecord& record,
+                         const VolumeSeries& series, const std::string& hint) {
+  const TransferRecord* other =
+      call.engine.transfers().InTheWayOf(record.kind(), series.id);
+  if (other != nullptr && !GivesWay(*other) &&
+      (PlanOf(*other) == call.id || other->kind() != other->BACKUP))
+    return TransferIsInTheWay(*other);
+  if (record.kind() == record.MOVE && IsNamedSeries(series.id)) {
+    for (const std::string& name : CompanionsOf(call.state(), series.id))
+      RETURN_IF_ERROR(call.caller.Check(rights::Right::kAdminister, name));
+  }
+  if (!series.has_data)
+    return client::Because(client::kNotRunningCode,
+                           absl::FailedPreconditionError(
+                               "The volume is still being created" + hint));
+  if (record.kind() == record.MOVE && series.agent->IsCalled(record.to())) {
+    return client::Because(client::kExistsCode,
+                           absl::FailedPreconditionError(absl::StrCat(
+                               "The volume is on ", record.to(), " already")));
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
     const Call& call, const TransferRequest& request) {
   const TransferRecord& record = request.record;
@@ -393,27 +416,8 @@ absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
         call.id, " has ", all.size(),
         " instances with volumes, so give --instance or --all", hint));
   }
-  for (const VolumeSeries& each : all) {
-    const TransferRecord* other =
-        call.engine.transfers().InTheWayOf(record.kind(), each.id);
-    if (other != nullptr && !GivesWay(*other) &&
-        (PlanOf(*other) == call.id || other->kind() != other->BACKUP))
-      return TransferIsInTheWay(*other);
-    if (record.kind() == record.MOVE && IsNamedSeries(each.id)) {
-      for (const std::string& name : CompanionsOf(call.state(), each.id))
-        RETURN_IF_ERROR(call.caller.Check(rights::Right::kAdminister, name));
-    }
-    if (!each.has_data)
-      return client::Because(client::kNotRunningCode,
-                             absl::FailedPreconditionError(
-                                 "The volume is still being created" + hint));
-    if (record.kind() == record.MOVE && each.agent->IsCalled(record.to())) {
-      return client::Because(
-          client::kExistsCode,
-          absl::FailedPreconditionError(
-              absl::StrCat("The volume is on ", record.to(), " already")));
-    }
-  }
+  for (const VolumeSeries& each : all)
+    RETURN_IF_ERROR(CheckSeries(call, record, each, hint));
   return all;
 }
 

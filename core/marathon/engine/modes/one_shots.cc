@@ -31,6 +31,9 @@ std::vector<Instance*> ChooseUnwantedRuns(const Workload& workload) {
 
 std::string OneShotReason(const Workload& workload) {
   if (!IsUnfinishedOneShot(workload)) return "";
+  if (workload.suspended && !workload.deployment_id.empty())
+    return "this one-shot app has not succeeded, and a deployment still holds "
+           "it";
   if (workload.suspended) {
     return absl::StrCat(
         "this one-shot app has not succeeded, and ",
