@@ -584,9 +584,12 @@ void PermitRestoreOfLost(Model& m, Volume& volume) {
   Rows rows;
   if (m.data.service_backups.contains(volume.app))
     rows = m.data.service_backups.at(volume.app).back().rows;
+  // The next command may scale this one away before a detached restore begins.
+  const bool may_be_away =
+      volume.writer->ended || (volume.replica > 1 && m.overlaps());
   for (const auto& [name, each] : m.data.volumes) {
     if (each.app == volume.app && HasBackup(each) &&
-        (&each != &volume || volume.writer->ended))
+        (&each != &volume || may_be_away))
       rows.merge(Rows(LatestOf(each).rows));
   }
   if (rows.empty()) return;
