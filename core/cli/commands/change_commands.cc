@@ -286,6 +286,15 @@ client::Run AwaitRun(Session& session, const Workload& job,
   }
 }
 
+bool IsGroup(Session& session, const std::string& id) {
+  const absl::Status answer =
+      session.Marathon({.target = "/v2/groups" + client::IdPath(id)}).status();
+  if (client::HttpStatusOf(answer) / 100 != 4 && !answer.ok() &&
+      !session.LacksServer(answer))
+    session.FailWith(answer);
+  return answer.ok();
+}
+
 }  // namespace
 
 const char kRunUsage[] = R"(usage: mesos run [flags] JOB
@@ -454,8 +463,7 @@ void Delete(Session& session) {
   const absl::StatusOr<Workload> found = FindWorkload(session, words[0]);
   if (const std::string id = marathon::ResolveId(words[0]);
       absl::IsNotFound(found.status()) && id != marathon::kRootId &&
-      session.FindMarathon() != nullptr &&
-      session.Marathon({.target = "/v2/groups" + client::IdPath(id)}).ok()) {
+      session.FindMarathon() != nullptr && IsGroup(session, id)) {
     session.Fail(Printable(
         absl::StrCat(id, " is a group or a Compose project; ",
                      problems::Advice(problems::Remedy::kDeleteGroup, id),

@@ -72,8 +72,7 @@ absl::StatusOr<json::Value> ListOf(Session& session, Session::Client* framework,
             session.search_error().message())));
   }
   auto list = client::Decode<T>(session.Send(*framework, {.target = target}));
-  if (client::NobodyListens(list.status()) && session.guesses())
-    return json::Value();
+  if (session.LacksServer(list.status())) return json::Value();
   return SourceOf(std::move(list));
 }
 

@@ -211,7 +211,7 @@ client::Project FindProjectInstead(Session& session, const std::string& word,
       session.FindMarathon() != nullptr) {
     const auto project = FindProject(session, word);
     if (!absl::IsNotFound(project.status()) &&
-        !client::NobodyListens(project.status()))
+        !session.LacksServer(project.status()))
       return session.Check(project);
   }
   session.FailWith(error);

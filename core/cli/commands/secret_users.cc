@@ -73,8 +73,7 @@ class SecretUserSearch {
         client::Decode<T>(session_.Send(framework, {.target = target}));
     if (answer.ok()) return *std::move(answer);
     const absl::Status& error = answer.status();
-    if (!client::NobodyListens(error) || !session_.guesses())
-      doubt_.Update(error);
+    if (!session_.LacksServer(error)) doubt_.Update(error);
     return {};
   }
 
@@ -130,7 +129,7 @@ class SecretUserSearch {
         {.target = client::ProjectList::kPath});
     if (!list.ok()) {
       if (!absl::IsNotFound(list.status()) &&
-          !client::NobodyListens(list.status()))
+          !session_.LacksServer(list.status()))
         doubt_.Update(list.status());
       return;
     }

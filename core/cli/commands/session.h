@@ -35,6 +35,7 @@
 #include "core/client/decode.h"
 #include "core/client/framework_client.h"
 #include "core/client/hosts.h"
+#include "core/client/refusal.h"
 #include "core/flags/flags.h"
 #include "core/http/message.h"
 #include "core/json/value.h"
@@ -167,6 +168,11 @@ class Session {
   const absl::Status& search_error() const { return search_error_; }
   // True if no server is named, so that this host's default ports are tried.
   bool guesses() const { return servers_.empty(); }
+  // True if `error` means that the cluster has no such server. A server that
+  // the user has named exists, even if its connection fails.
+  bool LacksServer(const absl::Status& error) const {
+    return guesses() && client::NobodyListens(error);
+  }
 
   // The joined host with this name, address or former address. Null if there is
   // none, or if the masters cannot tell. They are asked once.

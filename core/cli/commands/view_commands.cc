@@ -306,8 +306,11 @@ void Why(Session& session) {
     return ExplainWorkload(session, RunsOf(session, *workload));
   if (absl::IsNotFound(workload.status()) &&
       session.FindMarathon() != nullptr) {
-    if (const auto project = FindProject(session, word); project.ok())
-      return ShowWholeProject(session, *project, /*explains=*/true);
+    if (const auto project = FindProject(session, word);
+        !absl::IsNotFound(project.status()) &&
+        !session.LacksServer(project.status()))
+      return ShowWholeProject(session, session.Check(project),
+                              /*explains=*/true);
   }
   if (!asks_master) session.FailWith(workload.status());
   if (absl::IsNotFound(report.status()) && ExplainTask(session, word)) return;

@@ -256,8 +256,10 @@ std::string RoleObstacle(const State& state, const std::string& role) {
                 "use another role");
 }
 
-std::string WaitReason(const State& state, const Workload& workload,
-                       io::Instant now) {
+namespace {
+
+std::string ExplainWait(const State& state, const Workload& workload,
+                        io::Instant now, bool names_hold) {
   if (const std::string id = UnstartedDependency(state, workload); !id.empty())
     return StrCat("waiting for ", id, " to start");
   if (const auto id = AwaitedNetworkOwner(state, workload); !id.empty())
@@ -306,11 +308,23 @@ std::string WaitReason(const State& state, const Workload& workload,
     parts.push_back(StrCat("last failure: ", TaskStateName(failure->condition),
                            ": ", failure->message));
   }
-  if (workload.AwaitsPromotion() &&
+  if (names_hold && workload.AwaitsPromotion() &&
       workload.canary->phase == Canary::Phase::kHeld) {
     parts.insert(parts.begin(), HoldReason(workload));
   }
   return absl::StrJoin(parts, "; ");
+}
+
+}  // namespace
+
+std::string WaitReason(const State& state, const Workload& workload,
+                       io::Instant now) {
+  return ExplainWait(state, workload, now, /*names_hold=*/true);
+}
+
+std::string ReasonOfInstances(const State& state, const Workload& workload,
+                              io::Instant now) {
+  return ExplainWait(state, workload, now, /*names_hold=*/false);
 }
 
 }  // namespace quorate::marathon

@@ -16,6 +16,9 @@ std::string RoleObstacle(const State& state, const std::string& role);
 // Empty if nothing is outstanding.
 std::string WaitReason(const State& state, const Workload& workload,
                        io::Instant now);
+// Likewise, but does not mention that canaries await their promotion.
+std::string ReasonOfInstances(const State& state, const Workload& workload,
+                              io::Instant now);
 
 }  // namespace quorate::marathon
 

@@ -4,6 +4,7 @@
 #include <ranges>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/marathon/spec/version.h"
 #include "sim/stack/model/edits.h"
@@ -199,7 +200,15 @@ bool MayDifferBesideRelease(const Project& project, const State& file,
   };
   // A rollback of db alone leaves the conditions of its dependants as they are.
   bool has_other_check = has_check(state) != has_check(file);
+  // So does the rollback of a service to the time before a migration.
+  bool has_other_migration =
+      state.contains(kMigration) != file.contains(kMigration);
   for (const auto& [number, version] : project.history.rules.versions) {
+    const auto own = version.stacks.find(name);
+    has_other_migration |=
+        own != version.stacks.end() && !own->second.empty() &&
+        own->second.back().definition.release == file.at(name).release &&
+        version.stacks.contains(kMigration) != file.contains(kMigration);
     const auto db = version.stacks.find("db");
     if (db == version.stacks.end() || db->second.empty()) continue;
     const int then = db->second.back().definition.release;
@@ -213,10 +222,26 @@ bool MayDifferBesideRelease(const Project& project, const State& file,
   return project.labelled_pods.contains(name) || release.is_built ||
          release.moves_tag ||
          (release.needs_db == "healthy" && has_other_check) ||
-         state.contains(kMigration) != file.contains(kMigration) ||
+         has_other_migration ||
          (!project.is_group &&
           known.revision().replicas != file.at(name).replicas &&
           known.replicas == file.at(name).replicas);
+}
+
+// A service that a file omits runs until the last step of the deployment, which
+// judges only the services that it keeps.
+bool AwaitsRemoval(Model& m, const std::string& id) {
+  const json::Value deployments = m.Ask("/v2/deployments");
+  for (const json::Value& deployment : deployments.items()) {
+    for (const json::Value& step : deployment["steps"].items()) {
+      for (const json::Value& action : step["actions"].items()) {
+        if (action["app"].AsString(action["pod"].AsString()) == id &&
+            absl::StartsWith(action["action"].AsString(), "Stop"))
+          return true;
+      }
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -319,7 +344,8 @@ void AwaitLateSuccesses(Model& m, Project& project) {
   const auto find_failed = [&]() -> std::string {
     for (const auto& [name, since] : project.steady) {
       if (!IsOneShot(name) && project.history.rules.HasFailed(name) &&
-          project.state.at(name).replicas > 0)
+          project.state.at(name).replicas > 0 &&
+          !AwaitsRemoval(m, project.IdOf(name)))
         return name + " in " + DescribeHistory(project, project.history.rules);
     }
     return "";

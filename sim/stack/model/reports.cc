@@ -120,8 +120,14 @@ std::string CompareProblems(Model& m) {
   if (m.stack.faults.lasting() &&
       m.stack.faults.lasting()->way == Faults::Lasting::kCutFromMasters)
     return "";
+  // ZooKeeper lists only the schedulers that run, and no count is declared.
+  const auto is_missed = [&](const Node* each) {
+    return is_lost(each) &&
+           !(product.has_zookeeper() && (each->name().starts_with("marathon") ||
+                                         each->name().starts_with("chronos")));
+  };
   const Exit status = m.stack.mesos.Run("status");
-  return status.status.ok() && std::ranges::any_of(product.nodes, is_lost)
+  return status.status.ok() && std::ranges::any_of(product.nodes, is_missed)
              ? "the status misses a lost program:\n" + status.output
              : "";
 }

@@ -128,7 +128,7 @@ absl::Status Canaries::Promote(Workload& workload, bool force) {
         client::kNotRunningCode,
         absl::FailedPreconditionError(absl::StrCat(
             "The canaries of ", workload.id, " are not all available (",
-            WaitReason(context_.state, workload, context_.clock.Now()),
+            ReasonOfInstances(context_.state, workload, context_.clock.Now()),
             "); wait for them, or force the promotion")));
   }
   Enter(workload, Canary::Phase::kPromoted);

@@ -48,7 +48,12 @@ void RevisionOutcomes::OnDeploymentEnded(const DeploymentPlan& plan,
   for (const auto& [id, entry] : plan.change->specs) {
     const Workload& workload = *context_.state.FindWorkload(id);
     // The remainder of a superseded deployment may have the service now.
-    if (!entry.after || !workload.deployment_id.empty()) continue;
+    if (!workload.deployment_id.empty()) continue;
+    if (!entry.after) {
+      // A deployment that fails keeps the services that it omits.
+      if (context_.state.catalog.FindSpec(id)) WatchIfDoubtful(id);
+      continue;
+    }
     RevisionTree& tree = context_.state.revisions.at(id);
     const RevisionTree before = tree;
     const bool is_in_effect = !tree.is_deleted && workload.active &&
