@@ -28,6 +28,7 @@ CHECKS = {
     "all": "./dev test --all",
     "release": "./dev test --release --test_env=QUORATE_PASSED={passed}",
     "swarms": "./dev sim --minutes=20 --first_seed={seed}",
+    "deep-search": "{bazel} run //core/log/paxos:explore -- --deep",
     "chaos": "./dev chaos --minutes=15 --seed={seed}",
     "separate": "{bazel} build --config=O0 --config=separate -k //...",
     "sanitized-tests": "./dev test --config=fuzz",

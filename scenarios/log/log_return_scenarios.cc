@@ -157,4 +157,49 @@ SCENARIO(SplitBrain, AnAddressGivesNoVoteWithoutTheOldMajority) {
   }
 }
 
+// The leader removes itself just as it notices a member's higher promise.
+SCENARIO(Members, AnOutbidLeaderRemovesItself) {
+  sim::LogCluster log(world, 5);
+  EXPECT_SOON(log.Converged(), 30s);
+  log.Elect(0);
+  EXPECT_SOON(Leader(log) == 0, 30s);
+  world.RunFor(5s);
+  for (int i = 0; i < 4; ++i) log.Cut(4, i);
+  log.Elect(4);
+  world.RunFor(1s);
+  log.Kill(4);
+  log.HealAll();
+  // Slow disks keep the change in flight meanwhile.
+  for (int i = 0; i < 5; ++i)
+    log.host(i).SetDiskStall(150ms, world.elapsed() + 5s);
+  world.RunFor(world.NewRandom(kScenarioStream)->Between(0s, 3s));
+  log.ChangeMembers(0, {}, {0});
+  REQUIRE_SOON(log.change_outcome.has_value(), 20s);
+  EXPECT_NOW(log.change_outcome->ok());
+  log.Elect(1);
+  EXPECT_NOW(Acknowledges(world, log, 30s));
+}
+
+// A member promises itself a higher ballot, and is cut off before anyone hears
+// of it. When it returns, the leader raises its ballot and keeps its term.
+SCENARIO(Members, OneThatLostItsElectionVotesAgain) {
+  sim::LogCluster log(world, 3);
+  EXPECT_SOON(log.Converged(), 30s);
+  log.Elect(0);
+  EXPECT_SOON(Leader(log) == 0, 30s);
+  world.RunFor(5s);
+  const log::LogStatus before = log.status(0);
+  log.Cut(2, 0);
+  log.Cut(2, 1);
+  log.Elect(2);
+  EXPECT_SOON(log.status(2).promised_round > before.promised_round, 10s);
+  world.RunFor(1s);
+  log.Kill(2);
+  log.HealAll();
+  world.RunFor(10s);
+  log.Kill(1);
+  EXPECT_NOW(Acknowledges(world, log, 10s));
+  EXPECT_NOW(log.status(0).epoch == before.epoch);
+}
+
 }  // namespace quorate::scenarios

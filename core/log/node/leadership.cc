@@ -126,14 +126,20 @@ void Leadership::StepDown(const absl::Status& reason) {
 // promised another member.
 void Leadership::StepDownIfSuperseded() {
   if (proposer_.leading() &&
-      proposer_.machine().ballot() < replica_.acceptor().promised()) {
+      proposer_.machine().requested_ballot() < replica_.acceptor().promised()) {
     StepDown(absl::AbortedError("another member was elected"));
   }
 }
 
 // A candidate that was cut off thus starts with a pre-vote when it is
 // reconnected, and does not depose a leader that was elected meanwhile.
+// A leader that cannot raise its ballot lets another member try.
 void Leadership::AbandonStalledElection() {
+  if (proposer_.leading() &&
+      proposer_.machine().phase() == Proposer::Phase::kRaise &&
+      clock_.Now() - proposer_.start_time() >= options_.check_quorum_timeout)
+    return StepDown(
+        absl::UnavailableError("no quorum has renewed its promise"));
   if (!watch_.has_election() || !proposer_.running() || proposer_.leading() ||
       proposer_.machine().phase() != Proposer::Phase::kPromise ||
       clock_.Now() - proposer_.start_time() < options_.max_election_timeout) {

@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <memory>
 
 #include "absl/strings/str_cat.h"
@@ -30,6 +31,9 @@ Storage::Options StorageOptions(const LogOptions& options,
   storage.boot_nonce = boot_nonce;
   storage.segment_bytes = options.segment_bytes;
   storage.reserve_bytes = options.reserve_bytes;
+  // The simulator's small segments thus fill bursts and tables too.
+  storage.burst_bytes =
+      std::min(storage.burst_bytes, options.segment_bytes / 16);
   storage.disk = options.disk;
   storage.now_seconds = now.time_since_epoch() / std::chrono::seconds(1);
   if (options.quorum == 0) storage.address = options.address.ToString();

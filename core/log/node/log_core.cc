@@ -403,6 +403,7 @@ void LogNode::Core::DispatchReply(const LogMessage& message) {
       // A learner counts only after its Hello has shown the join token.
       if (peer_table_.AwaitsHello(from) && !applier_.Votes(from)) return;
       if (proposer_.leading()) changes_.OnHeartbeatReply(message);
+      proposer_.OnHeartbeatReply(from, message.heartbeat_reply());
       if (!heartbeats_.IsCurrent(message.heartbeat_reply())) return;
       return heartbeats_.OnReply(from, message.heartbeat_reply());
     case LogMessage::kPreVoteReply:
@@ -456,6 +457,7 @@ void LogNode::Core::AnswerAppends() {
 
 // The entries of a membership change go before the application's.
 void LogNode::Core::ProposeQueued() {
+  if (proposer_.RaiseIfOutbid()) return Settle();
   while (proposer_.CanPropose() && !rivals_.holds_appends() &&
          (changes_.has_entry() || appends_.queued() > 0)) {
     if (changes_.has_entry()) {

@@ -14,6 +14,9 @@ namespace {
 
 // How long a notice waits for a Write that would make it unnecessary.
 constexpr io::Duration kNoticeDelay = std::chrono::milliseconds(1);
+// A candidate that still runs reaches the leader, or takes a new ballot, within
+// this time. The leader must not compete with it.
+constexpr io::Duration kElectionAbandonedAfter = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -63,6 +66,34 @@ void ProposerDriver::Stop() {
   leading_ = false;
   chosen_.reset();
   notice_.reset();
+  highest_promise_ = {};
+  is_outbid_ = false;
+}
+
+void ProposerDriver::OnHeartbeatReply(const MemberId& from,
+                                      const HeartbeatReply& reply) {
+  if (!leading_ || reply.silent() || !applier_.Votes(from)) return;
+  const Ballot promised = FromProto(reply.promised());
+  if (promised <= proposer_->requested_ballot()) return;
+  if (highest_promise_ < promised) {
+    highest_promise_ = promised;
+    highest_promise_since_ = clock_.Now();
+  }
+  is_outbid_ = clock_.Now() - highest_promise_since_ >= kElectionAbandonedAfter;
+}
+
+bool ProposerDriver::RaiseIfOutbid() {
+  // A leader that has removed itself cannot promise, and is about to resign.
+  if (!is_outbid_ || !CanPropose() || !applier_.Votes(replica_.me()))
+    return false;
+  is_outbid_ = false;
+  start_time_ = clock_.Now();
+  LOG(INFO) << "a member has promised round " << highest_promise_.round
+            << ", so the term continues in the next round";
+  Proposer::Output output;
+  proposer_->Raise(highest_promise_.round, &output);
+  CarryOut(std::move(output));
+  return true;
 }
 
 void ProposerDriver::NoteRound(uint64_t round) {

@@ -1,4 +1,4 @@
-// ProposerDriver runs the Proposer state machine for one ballot at a time,
+// ProposerDriver runs the Proposer state machine for one attempt at a time,
 // through the election and the term that follows it. It sends the proposer's
 // messages, hands chosen entries to the local acceptor and announces them to
 // the other replicas. Leadership decides when it starts and stops.
@@ -51,6 +51,7 @@ class ProposerDriver {
   const Proposer& machine() const { return *proposer_; }
   // The replica is leading from MarkLeading until Stop.
   bool leading() const { return leading_; }
+  // When the latest ballot was begun.
   io::Instant start_time() const { return start_time_; }
   uint64_t elections() const { return elections_; }
 
@@ -65,6 +66,12 @@ class ProposerDriver {
   void Propose(Entry entry);
   // Returns the position of the proposed entry, once, after it was applied.
   std::optional<uint64_t> TakeApplied();
+  // A member whose own election has failed may have promised a higher ballot
+  // than the leader's, and then rejects every write. OnHeartbeatReply notices
+  // that, and RaiseIfOutbid then begins to move the term above that promise.
+  // It returns whether it has.
+  void OnHeartbeatReply(const MemberId& from, const HeartbeatReply& reply);
+  bool RaiseIfOutbid();
   // Asks replicas that are about to become members for their promises.
   void AskPromises(const std::vector<MemberId>& replicas);
 
@@ -101,6 +108,11 @@ class ProposerDriver {
   io::Instant last_retry_;
   uint64_t highest_round_ = 0;
   uint64_t elections_ = 0;
+  // The highest promise that a member has reported in this term, and when that
+  // was first seen.
+  Ballot highest_promise_;
+  io::Instant highest_promise_since_;
+  bool is_outbid_ = false;
   // The position at which the proposed entry was chosen, until TakeApplied.
   std::optional<uint64_t> chosen_;
   // The latest chosen entry, until it has been announced.

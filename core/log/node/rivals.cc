@@ -75,8 +75,10 @@ Standing Rivals::OwnStanding() const {
   standing.set_has_leader(
       proposer_.leading() ||
       (last_heartbeat_ && now - *last_heartbeat_ < kLeaderHeardWithin));
-  const auto units =
-      static_cast<uint64_t>((now - first_led_.value_or(now)) / kSeniorityUnit);
+  // The mere passing of time must not depose a rival that has taken writes.
+  const io::Instant until = outranked_since_.value_or(now);
+  const auto units = static_cast<uint64_t>(
+      (until - std::min(until, first_led_.value_or(until))) / kSeniorityUnit);
   standing.set_seniority(static_cast<uint32_t>(std::bit_width(units)));
   standing.set_moved(replica_.identity().has_former_address());
   standing.set_unused_generation(alone &&
@@ -340,6 +342,13 @@ void Rivals::Rule() {
         if (rival.heard - *waiting_since_ >= kEarlierGenerationWorks)
           return GiveWay(address, rival);
     }
+  }
+  if (obstacle.why.empty()) {
+    if (const auto since = std::exchange(outranked_since_, std::nullopt);
+        since && first_led_)
+      *first_led_ += clock_.Now() - *since;
+  } else if (!outranked_since_) {
+    outranked_since_ = clock_.Now();
   }
   gate_.SetObstacle(std::move(obstacle));
 }

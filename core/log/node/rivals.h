@@ -97,6 +97,8 @@ class Rivals {
   std::map<uint64_t, io::Instant> forks_;
   std::optional<io::Instant> first_tick_;
   std::optional<io::Instant> first_led_;
+  // Since when a rival has kept this replica from voting.
+  std::optional<io::Instant> outranked_since_;
   std::optional<io::Instant> last_heartbeat_;
   // Since when the replica has waited for an earlier generation.
   std::optional<io::Instant> waiting_since_;

@@ -1,5 +1,6 @@
-// Explores every state that a few replicas can come to. Without flags within
-// bounds that take seconds; --deep takes minutes and gigabytes.
+// Explores every state that a few replicas can reach. The small spaces must be
+// searched completely. The search of the others stops after a second, or with
+// --deep after minutes and gigabytes.
 
 #include "core/log/testing/explore.h"
 
@@ -27,6 +28,8 @@ std::string Trace(const Exploration& exploration) {
 struct Space {
   const char* name;
   Bounds bounds;
+  // Whether the search must finish without --deep.
+  bool is_small = true;
 };
 
 void PrintTo(const Space& space, std::ostream* out) { *out << space.name; }
@@ -47,12 +50,13 @@ class Spaces : public ::testing::TestWithParam<Space> {};
 
 TEST_P(Spaces, AreSafe) {
   Bounds bounds = GetParam().bounds;
-  bounds.max_states = deep ? 20000000 : 150000;
+  bounds.max_states = deep ? 20000000 : GetParam().is_small ? 1000000 : 150000;
   const Exploration found = Explore(bounds);
   std::printf("%-24s %9lu states, %10lu steps, %7lu of machines%s\n",
               GetParam().name, found.states, found.steps, found.machine_steps,
               found.complete ? ", complete" : "");
   EXPECT_EQ(found.violation, "") << Trace(found);
+  EXPECT_TRUE(found.complete || !GetParam().is_small);
 }
 
 INSTANTIATE_TEST_SUITE_P(
@@ -63,17 +67,21 @@ INSTANTIATE_TEST_SUITE_P(
         Space{"a_wipe", With(kElections, [](Bounds* b) { b->wipes = 1; })},
         Space{"a_damaged_record",
               With(kElections, [](Bounds* b) { b->damages = 1; })},
+        Space{"a_truncation",
+              With(kElections, [](Bounds* b) { b->truncations = 1; })},
         Space{"two_positions",
-              With(kElections, [](Bounds* b) { b->last_position = 2; })},
+              With(kElections, [](Bounds* b) { b->last_position = 2; }), false},
         Space{"three_ballots",
-              With(kElections, [](Bounds* b) { b->rounds = 3; })},
-        Space{"a_configuration", kConfiguration},
-        Space{"everything", With(kConfiguration,
-                                 [](Bounds* b) {
-                                   b->rounds = 3;
-                                   b->appends = b->crashes = b->wipes = 1;
-                                   b->handshake = true;
-                                 })}),
+              With(kElections, [](Bounds* b) { b->rounds = 3; }), false},
+        Space{"a_configuration", kConfiguration, false},
+        Space{"everything",
+              With(kConfiguration,
+                   [](Bounds* b) {
+                     b->rounds = 3;
+                     b->appends = b->crashes = b->wipes = 1;
+                     b->handshake = true;
+                   }),
+              false}),
     [](const auto& info) { return std::string(info.param.name); });
 
 struct Mistake {

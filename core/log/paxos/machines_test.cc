@@ -342,6 +342,72 @@ TEST(Proposer, GoesOnWhenItLearnsThatFewerPromisesAreNeeded) {
   EXPECT_EQ(proposer.phase(), Proposer::Phase::kWrite);
 }
 
+// A leads ABC in round 1 and epoch 1, and has begun to raise its ballot above
+// round 4.
+class RaisingLeader {
+ public:
+  RaisingLeader() {
+    proposer.Start(&out);
+    Promise("A", 1, /*end=*/1);
+    Promise("B", 1, /*end=*/1);
+    for (const char* member : {"A", "B"}) Vote(member, OK);
+    proposer.OnLearned(2, {"A", "B", "C"}, &out);
+    out = {};
+    proposer.Raise(4, &out);
+  }
+
+  void Promise(const MemberId& from, uint64_t round, uint64_t end = 2,
+               uint64_t lost_votes_below = 0, Result result = OK) {
+    PromiseReply reply;
+    *reply.mutable_ballot() = *reply.mutable_promised() = ToProto({round, "A"});
+    reply.set_result(result);
+    reply.set_end(end);
+    reply.set_blind_below(lost_votes_below);
+    proposer.OnPromiseReply(from, reply, &out);
+  }
+  void Vote(const MemberId& from, Result result) {
+    WriteReply reply;
+    *reply.mutable_ballot() = ToProto({1, "A"});
+    reply.set_position(1);
+    reply.set_result(result);
+    proposer.OnWriteReply(from, reply, &out);
+  }
+
+  Proposer proposer{"A", {"A", "B", "C"}, {1, "A"}, 1};
+  Proposer::Output out;
+};
+
+TEST(Raise, KeepsTheEpochAndPromisesLocallyFirst) {
+  RaisingLeader leader;
+  ASSERT_EQ(leader.out.messages.size(), 1u);
+  EXPECT_EQ(leader.out.messages[0].to, "A");
+  leader.Promise("A", 5);
+  EXPECT_EQ(leader.proposer.ballot().round, 1u);
+  // The new promises reject a late write.
+  for (const char* member : {"B", "C"}) leader.Vote(member, REJECT);
+  leader.Promise("C", 5);
+  EXPECT_TRUE(leader.proposer.idle());
+  EXPECT_EQ(leader.proposer.ballot().round, 5u);
+  EXPECT_EQ(leader.proposer.epoch(), 1u);
+}
+
+TEST(Raise, CountsOnlyAMemberThatHoldsNothingNew) {
+  const std::pair<const char*, void (*)(RaisingLeader&)> kCases[] = {
+      {"a later vote", [](RaisingLeader& a) { a.Promise("B", 5, 3); }},
+      {"lost votes", [](RaisingLeader& a) { a.Promise("B", 5, 2, 3); }},
+      {"the old ballot", [](RaisingLeader& a) { a.Promise("B", 1); }},
+      {"no member", [](RaisingLeader& a) { a.Promise("D", 5); }},
+      {"a repetition", [](RaisingLeader& a) { a.Promise("A", 5); }},
+      {"a rejection",
+       [](RaisingLeader& a) { a.Promise("B", 5, 2, 0, REJECT); }}};
+  for (const auto& [name, answer] : kCases) {
+    RaisingLeader leader;
+    leader.Promise("A", 5);
+    answer(leader);
+    EXPECT_EQ(leader.proposer.phase(), Proposer::Phase::kRaise) << name;
+  }
+}
+
 // To force a candidate that is only behind would lose what the other one knows.
 TEST(BlockedProposerTest, AdvisesForceOnlyWhenNoMemberCanDecide) {
   for (const SlotProto::State third :

@@ -609,6 +609,23 @@ std::string Membership::ExplainPlan(io::Instant now) const {
                       absl::StrJoin(steps, " and "));
 }
 
+std::string Membership::ExplainDelayedGrowth(io::Instant now) const {
+  if (!options_.automatic || !Declared(now) ||
+      2 * options_.declared_quorum - 1 <= config_.members_size())
+    return "";
+  std::vector<std::string> silent;
+  for (const MemberId& id : MembersOf(config_)) {
+    if (!Recent(now, id))
+      silent.push_back(ShortId(id) + " at " + ContactWith(id).address);
+  }
+  const bool has_learner = std::ranges::any_of(peers_, [&](const auto& each) {
+    return !IsMember(config_, each.first) && Fit(now, each.first);
+  });
+  if (silent.empty() || !has_learner) return "";
+  return absl::StrCat("; the log grows once the leader hears from ",
+                      absl::StrJoin(silent, " and "));
+}
+
 std::string Membership::Explain(io::Instant now) const {
   if (pending_) {
     std::string missing;
@@ -628,7 +645,8 @@ std::string Membership::Explain(io::Instant now) const {
   }
   return absl::StrCat("--quorum does not fit the ", config_.members_size(),
                       " members: ", absl::StrJoin(declared, ", "),
-                      "; votes are counted by the members alone");
+                      "; votes are counted by the members alone",
+                      ExplainDelayedGrowth(now));
 }
 
 }  // namespace quorate::log

@@ -76,6 +76,7 @@ Proposer::Proposer(MemberId me, std::vector<MemberId> members, Ballot ballot,
     : me_(std::move(me)),
       members_(std::move(members)),
       ballot_(std::move(ballot)),
+      requested_ballot_(ballot_),
       position_(learned_upto) {
   CHECK(std::count(members_.begin(), members_.end(), me_) == 1);
   CHECK(ballot_.round > 0 && ballot_.member == me_);
@@ -103,18 +104,20 @@ void Proposer::Start(Output* out) { SendPromise(me_, out); }
 void Proposer::SendPromise(const MemberId& to, Output* out) const {
   Outgoing message{to, {}, 0};
   Promise& promise = *message.message.mutable_promise();
-  *promise.mutable_ballot() = ToProto(ballot_);
+  *promise.mutable_ballot() = ToProto(requested_ballot_);
   promise.set_from_position(position_);
   out->messages.push_back(std::move(message));
 }
 
 void Proposer::AskPromise(const MemberId& member, Output* out) {
   CHECK(leading());
-  if (!HasPromised(member)) SendPromise(member, out);
+  if (!HasPromised(member) && phase_ != Phase::kRaise) SendPromise(member, out);
 }
 
 void Proposer::Refused(const MemberId& from, const BallotProto& promised,
                        size_t needed, Output* out) {
+  // The new promises reject the requests that were still on their way.
+  if (phase_ == Phase::kRaise) return;
   highest_round_ = std::max(highest_round_, promised.round());
   refused_.insert(from);
   if (members_.size() - CountRefused() < needed || from == me_) Depose(out);
@@ -125,8 +128,38 @@ void Proposer::Depose(Output* out) {
   out->deposed = true;
 }
 
+void Proposer::Raise(uint64_t round, Output* out) {
+  CHECK(leading() && idle() && Counts(me_) && round >= ballot_.round);
+  phase_ = Phase::kRaise;
+  requested_ballot_.round = round + 1;
+  SendPromise(me_, out);
+}
+
+void Proposer::OnRaiseReply(const MemberId& from, const PromiseReply& reply,
+                            Output* out) {
+  if (FromProto(reply.ballot()) != requested_ballot_ || !Counts(from) ||
+      reply.result() != OK || reply.end() > position_ ||
+      reply.blind_below() > position_ ||
+      !raised_.emplace(from, Promised{reply.end()}).second) {
+    return;
+  }
+  if (raised_.size() < promise_quorum()) {
+    // As in an election, the others see the ballot once it is durable here.
+    if (from != me_) return;
+    for (const MemberId& member : Awaited()) SendPromise(member, out);
+    return;
+  }
+  ballot_ = requested_ballot_;
+  promised_ = std::exchange(raised_, {});
+  refused_.clear();
+  slots_.clear();
+  previous_hash_.clear();
+  phase_ = Phase::kIdle;
+}
+
 void Proposer::OnPromiseReply(const MemberId& from, const PromiseReply& reply,
                               Output* out) {
+  if (phase_ == Phase::kRaise) return OnRaiseReply(from, reply, out);
   const bool current = FromProto(reply.ballot()) == ballot_ ||
                        (Mutated(Bug::kOldBallotCounts) && reply.result() == OK);
   if (deposed() || !current) return;
@@ -440,6 +473,9 @@ void Proposer::OnRetry(Output* out) {
         if (accepted_.count(member) == 0) SendWrite(member, out);
       }
       return;
+    case Phase::kRaise:
+      for (const MemberId& member : Awaited()) SendPromise(member, out);
+      return;
     case Phase::kIdle:
     case Phase::kDeposed:
       return;
@@ -454,9 +490,11 @@ void Proposer::Propose(Entry entry, Output* out) {
 std::vector<MemberId> Proposer::Awaited() const {
   std::vector<MemberId> awaited;
   if (phase_ == Phase::kIdle || phase_ == Phase::kDeposed) return awaited;
+  if (phase_ == Phase::kRaise && raised_.empty()) return {me_};
   for (const MemberId& member : members_) {
-    const bool answered = phase_ == Phase::kWrite ? accepted_.count(member) != 0
-                                                  : HasPromised(member);
+    const bool answered = phase_ == Phase::kWrite   ? accepted_.contains(member)
+                          : phase_ == Phase::kRaise ? raised_.contains(member)
+                                                    : HasPromised(member);
     if (!answered) awaited.push_back(member);
   }
   return awaited;

@@ -1,4 +1,4 @@
-// The Paxos proposer: one member's attempt to lead the log with one ballot. It
+// The Paxos proposer: one member's attempt to lead the log, and its term. It
 // is a pure state machine, and each attempt has a new proposer.
 //
 // It first has its own acceptor promise the ballot, durably, before any other
@@ -43,6 +43,7 @@ class Proposer {
     kWrite,    // Writing an entry at position().
     kIdle,     // Leading, with nothing to write.
     kDeposed,  // Superseded by another ballot. This phase is final.
+    kRaise,    // Leading, and collecting promises for a higher ballot.
   };
 
   struct Chosen {
@@ -94,11 +95,21 @@ class Proposer {
   // Output::chosen with `own` set.
   void Propose(Entry entry, Output* out);
 
+  // Continues the term with a ballot above `round`, so that a member which has
+  // promised that round votes again. Requires a member that is leading() and
+  // idle(), and is idle again once a quorum has promised. Only members that
+  // hold nothing from position() on count, so no other leader can have chosen
+  // anything.
+  void Raise(uint64_t round, Output* out);
+
   bool leading() const { return epoch_.has_value() && !deposed(); }
   bool idle() const { return phase_ == Phase::kIdle; }
   bool deposed() const { return phase_ == Phase::kDeposed; }
   Phase phase() const { return phase_; }
   const Ballot& ballot() const { return ballot_; }
+  // The ballot for which promises are requested. It is above ballot() only in
+  // Phase::kRaise.
+  const Ballot& requested_ballot() const { return requested_ballot_; }
   uint64_t position() const { return position_; }
   std::optional<uint64_t> epoch() const { return epoch_; }
   // The highest round that a rejection has named.
@@ -139,6 +150,8 @@ class Proposer {
   size_t CountRefused() const;
 
   void SendPromise(const MemberId& to, Output* out) const;
+  void OnRaiseReply(const MemberId& from, const PromiseReply& reply,
+                    Output* out);
   void NextPosition(Output* out);
   void Query(Output* out);
   void Decide(Output* out);
@@ -154,7 +167,8 @@ class Proposer {
 
   const MemberId me_;
   std::vector<MemberId> members_;  // The configuration at position_.
-  const Ballot ballot_;
+  Ballot ballot_;
+  Ballot requested_ballot_;
   Phase phase_ = Phase::kSelf;
   uint64_t position_;
   uint64_t highest_round_ = 0;
@@ -162,6 +176,7 @@ class Proposer {
 
   // Includes the promises of non-members.
   std::map<MemberId, Promised> promised_;
+  std::map<MemberId, Promised> raised_;  // The promises of Phase::kRaise.
   std::set<MemberId> refused_;
   std::set<MemberId> not_ready_;
   std::map<MemberId, SlotProto> slots_;  // Each member's slot at position_.

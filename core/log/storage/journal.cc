@@ -361,9 +361,10 @@ uint64_t Journal::truncation_bytes() const { return Room(Use::kTruncation); }
 
 absl::Status Journal::Extend(int file, uint64_t end) {
   uint64_t& allocated = allocated_[file];
+  end = std::min(end, segment_bytes_);
   if (end <= allocated) return absl::OkStatus();
   const std::string zeros(std::min(segment_bytes_, kZeroBytes), '\0');
-  while (allocated < std::min(end, segment_bytes_)) {
+  while (allocated < end) {
     const uint64_t next =
         std::min(segment_bytes_, allocated + kAllocationBytes);
     absl::Status status;

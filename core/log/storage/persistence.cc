@@ -177,6 +177,7 @@ void Persistence::Truncate(Base base) {
                         // Without this, a power cut leaves the snapshot as a
                         // mere vote, and the application with no state until a
                         // leader is elected.
+                        truncated_ = true;
                         Checkpoint();
                       });
                 });
@@ -223,6 +224,7 @@ void Persistence::StoreGathered() {
 void Persistence::Checkpoint() {
   if (checkpointing_ || disk_full_ || failed_) return;
   checkpointing_ = true;
+  truncated_ = false;
   StoreGathered();
   struct Work {
     std::map<uint64_t, Slot> unsettled;
@@ -296,7 +298,8 @@ void Persistence::OnCheckpoint(uint64_t settled,
         // stored meanwhile.
         const bool outdated =
             writes_begun_ != begun || listener_->SettledUpto() > settled;
-        if (room_.wants_checkpoint && outdated && !busy_) Checkpoint();
+        if (truncated_ || (room_.wants_checkpoint && outdated && !busy_))
+          Checkpoint();
       });
 }
 

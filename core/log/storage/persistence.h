@@ -73,7 +73,8 @@ class Persistence {
   void Scrub(uint64_t position, uint64_t end, size_t max_bytes,
              OnScrubbed done);
 
-  // Makes the absorbed entries durable. Does nothing while the disk is full.
+  // Makes the absorbed entries durable. Does nothing while the disk is full, or
+  // while another checkpoint runs.
   void Checkpoint();
   // Every position below this one survives a power loss: it was learned before
   // a completed checkpoint began, or in an earlier incarnation.
@@ -112,6 +113,8 @@ class Persistence {
   bool busy_ = false;  // True during a Write or a SetIdentity.
   bool failed_ = false;
   bool checkpointing_ = false;
+  // A truncation has ended since the last checkpoint began.
+  bool truncated_ = false;
   uint64_t base_ = 0;
   uint64_t stored_upto_ = 0;
   bool disk_full_ = false;

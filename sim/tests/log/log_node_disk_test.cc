@@ -345,6 +345,58 @@ TEST(LogNodeDisk, NoVoteIsStoredBeforeItsPromise) {
   EXPECT_GT(calls, 50u);
 }
 
+// Learns one more entry and truncates while its first checkpoint runs.
+class Truncating final : public sim::Program, public Persistence::Listener {
+ public:
+  explicit Truncating(io::Environment& environment)
+      : persistence_(environment, SmallOptions(), this) {
+    persistence_.Open([this](const absl::StatusOr<ReplicaState>& state) {
+      ASSERT_TRUE(state.ok()) << state.status();
+      persistence_.SetIdentity(ActiveIdentity(persistence_.identity()), [this] {
+        Learn();
+        persistence_.Checkpoint();
+        Learn();
+        Base base;
+        base.set_position(1);
+        base.set_config_position(0);
+        *base.mutable_config() = persistence_.identity().members();
+        persistence_.Truncate(base);
+      });
+    });
+  }
+
+  void OnDurable(const DurableWrite&) override {}
+  void OnDiskFailed(const absl::Status& status) override { FAIL() << status; }
+  void OnDiskFull(bool) override {}
+  std::map<uint64_t, Slot> Unsettled() override { return {}; }
+  uint64_t SettledUpto() override { return settled_; }
+  uint64_t stored_upto() const { return persistence_.stored_upto(); }
+
+ private:
+  void Learn() {
+    persistence_.Absorb({{settled_++, {1, kOther}, EntryOf("v")}});
+  }
+
+  uint64_t settled_ = 0;
+  Persistence persistence_;
+};
+
+// Otherwise a power cut leaves the end of a snapshot as mere votes.
+TEST(LogNodeDisk, ATruncationDuringACheckpointGetsItsOwn) {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    sim::World world(seed);
+    sim::Network network(world, sim::NetworkOptions{});
+    sim::Host host(world, network, "replica", "10.0.0.1");
+    sim::Process& process =
+        host.Start("replica", [](io::Environment& environment) {
+          return std::make_unique<Truncating>(environment);
+        });
+    world.RunFor(seconds(5));
+    EXPECT_EQ(static_cast<Truncating*>(process.program())->stored_upto(), 2u)
+        << "seed " << seed;
+  }
+}
+
 // Holds more votes than its journal can carry over, as a replica does that has
 // lost with the power what it had learned of them.
 class Overloaded final : public sim::Program, public Persistence::Listener {

@@ -158,6 +158,7 @@ class ThreeLogNodesTest : public LogNodeTest {
   static LogOptions ForTools() {
     LogOptions options = sim::LogClusterOptions::SmallLog();
     options.tools_append = true;
+    options.segment_bytes = 8 << 20;  // A table then holds many entries.
     return options;
   }
 };

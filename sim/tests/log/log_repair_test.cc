@@ -19,6 +19,9 @@ constexpr uint64_t kSectorBytes = sim::FileSystem::kSectorBytes;
 sim::LogClusterOptions Options() {
   sim::LogClusterOptions options;
   options.log.scrub_interval = seconds(1);
+  // Small segments make tables so short that the damage hits only their
+  // indexes.
+  options.log.segment_bytes = 8 << 20;
   return options;
 }
 
