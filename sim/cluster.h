@@ -132,6 +132,8 @@ class Cluster {
   // The leading master, or null. If deposed masters still believe that they
   // lead, the one with the newest epoch.
   MasterNode* Leader();
+  // The masters that vote, by the newest membership that the log has chosen.
+  std::vector<MasterNode*> Members() const;
   // Whether every agent is registered with `master` and knows it.
   bool Registered(MasterNode& master);
   // The agent whose latest registration had that id, or null.
@@ -181,7 +183,8 @@ class Cluster {
   Side Others(const Side& side) const;
   Side Others(const Host& host) const { return Others(Side{host}); }
 
-  // From now on, restarts every program a second after it ends.
+  // From now on, restarts every program a second after it ends, and boots its
+  // host if that has lost power. See Node::PowerOff.
   void Supervise();
   // Heals all links, and powers on, wakes and restarts every node.
   void EndDisturbances();

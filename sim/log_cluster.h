@@ -33,6 +33,9 @@ struct LogClusterOptions {
   bool builtin_election = false;
   // Options of every replica beyond address, directory, quorum and observer.
   log::LogOptions log = SmallLog();
+  // If false, the replicas reach nobody through the network. The caller gives
+  // them links with LogNode::Accept, and judges their elections.
+  bool uses_network = true;
 
   // Uses small journals, which roll over often.
   static log::LogOptions SmallLog();
@@ -153,7 +156,8 @@ class LogCluster {
   // The outcome of the latest membership change.
   std::optional<absl::Status> change_outcome;
   // Starts a linearizable read at replica `i`. Fails the run if the answer
-  // lacks an append that was acknowledged before the read began.
+  // lacks an append that was acknowledged before the read began, or if no
+  // quorum of the present members has confirmed the leader since.
   void Read(int i);
   uint64_t reads_answered() const { return reads_answered_; }
 
@@ -188,6 +192,7 @@ class LogCluster {
     std::unique_ptr<Host> host;
     Process* process = nullptr;
     int quorum = 0;
+    int last_quorum = 0;  // That of the latest start.
     bool auto_initialize = true;
     // Overrides the join token in the log's options.
     std::optional<std::string> join_token;
@@ -213,6 +218,7 @@ class LogCluster {
   // Returns the status of every replica.
   std::string StatusReport();
   void Change(int at, const log::MemberChange& change);
+  void CheckConfirmed(int i, uint64_t since);
   void OnLeads(int i, uint64_t epoch);
   void OnDeposed(int i, const absl::Status& reason);
   void ReadOn(int i, uint64_t from, uint64_t to, OnReadBack done);

@@ -320,7 +320,7 @@ class Injector {
 
 bool IsTolerated(const Outcome& outcome, const Injector& injector) {
   if (outcome.failure_kind == sim::FailureKind::kViolation) {
-    return absl::EndsWith(outcome.cause, sim::LogAgreement::kVoteForgotten);
+    return absl::StrContains(outcome.cause, sim::LogAgreement::kVoteForgotten);
   }
   return injector.injected()->fault_class == FaultClass::kMajor &&
          injector.recovered();

@@ -442,9 +442,11 @@ int Main(const Options& options) {
   if (!options.seeds_file.empty()) return RunKeptSeeds(options.seeds_file);
   const std::vector<size_t> scenarios = ScenariosOf(options);
   if (scenarios.empty()) {
-    std::fprintf(
-        stderr, "no scenario is called '%s'; %s--list shows them all\n",
-        options.scenario.c_str(), Suggestion(options.scenario).c_str());
+    std::fprintf(stderr,
+                 "no scenario is called '%s'; %s--list shows them all\n"
+                 "A new file's name must end with _scenarios.cc.\n",
+                 options.scenario.c_str(),
+                 Suggestion(options.scenario).c_str());
     return kExitUsage;
   }
   if (options.seeds == 0) {

@@ -54,7 +54,7 @@ const Mutation kMutations[] = {
      "SplitBrain.AnAgentRejectsAStaleEpoch", "accepts a master of epoch",
      /*former_name=*/"an agent obeys an older epoch"},
     {Bug::kReadWithoutQuorum, "a read is answered without asking a quorum",
-     "Members.ReadsAreLinearizable", "answered a read without position"},
+     "Members.ReadsAreLinearizable", "answered a read without"},
     {Bug::kLearnedWithoutHash, "what is accepted is learned without its hash",
      "RandomFaults.CompetingCandidates",
      "learned another entry than others did"},

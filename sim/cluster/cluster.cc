@@ -358,6 +358,14 @@ MasterNode* Cluster::Leader() {
   return leader;
 }
 
+std::vector<MasterNode*> Cluster::Members() const {
+  std::vector<MasterNode*> members;
+  for (int i = 0; i < options_.masters; ++i) {
+    if (master_disks_.Votes(i)) members.push_back(master_list_[i]);
+  }
+  return members;
+}
+
 bool Cluster::Registered(MasterNode& master) {
   if (!master.leads()) return false;
   const master::Cluster& cluster = master.role()->cluster();
@@ -552,7 +560,7 @@ void Cluster::Recover() {
 
 // Returns each node's status, for the report of a stuck run.
 std::string Cluster::StatusReport() {
-  std::string said;
+  std::string said = log_agreement_.DescribeMembers();
   for (MasterNode* node : master_list_) {
     absl::StrAppend(&said, node->name(), ": ");
     if (const master::Master* master = node->role(); master == nullptr) {

@@ -20,8 +20,8 @@ constexpr char kDirectory[] = "/var/lib/log";
 class LogReplica final : public Program, public log::LogNode::Listener {
  public:
   LogReplica(io::Environment& environment, log::LogOptions options,
-             const std::vector<io::Endpoint>& peers, World& world,
-             const std::string& name,
+             const io::Endpoint& bind, const std::vector<io::Endpoint>& peers,
+             World& world, const std::string& name,
              std::function<void(uint64_t epoch)> on_leading,
              std::function<void()> on_following,
              std::function<void(const absl::Status&)> on_deposed)
@@ -31,7 +31,7 @@ class LogReplica final : public Program, public log::LogNode::Listener {
         on_deposed_(std::move(on_deposed)),
         node_(environment, options, this) {
     auto port = wire::OpenPort(
-        environment.clock(), environment.network(), options.address,
+        environment.clock(), environment.network(), bind,
         {.on_http = [](std::unique_ptr<io::Connection>, std::string) {},
          .on_link =
              [this](std::unique_ptr<wire::Link> link) {
@@ -129,7 +129,7 @@ void LogCluster::Recover() {
 }
 
 std::string LogCluster::StatusReport() {
-  std::string status_report;
+  std::string status_report = "  " + agreement_.DescribeMembers();
   for (int i = 0; i < size(); ++i) {
     absl::StrAppend(&status_report, "  replica", i, " ");
     if (!up(i)) {
@@ -216,7 +216,11 @@ std::vector<io::Endpoint> LogCluster::Addresses() const {
 void LogCluster::CountRestart(Machine& machine) {
   const std::string& name = machine.host->name();
   const wire::Versions& protocol = machine.options.protocol;
+  const int last_quorum = std::exchange(machine.last_quorum, machine.quorum);
   if (machine.process != nullptr) {
+    if (last_quorum != machine.quorum)
+      OpenSpan(world_, name)
+          .Begin(absl::StrCat("restarts with --quorum=", machine.quorum));
     if (machine.other_options) world_.Took(Fault::kOtherFlags, name);
     if (machine.last_protocol != protocol) world_.Took(Fault::kUpgrade, name);
   }
@@ -232,11 +236,17 @@ void LogCluster::Start(int i) {
   CountRestart(machine);
   log::LogOptions options = OptionsOf(i);
   if (!machine.foreign) options.observer = disks_.Observe(i);
-  const std::vector<io::Endpoint> peers = Addresses();
+  std::vector<io::Endpoint> peers = Addresses();
+  io::Endpoint bind = options.address;
+  if (!options_.uses_network) {
+    // A replica behaves differently if it is told of no peer at all.
+    peers = {{host.ip(), kPort + 1}};
+    bind.port = kSecondPort;
+  }
   machine.process =
       &host.Start(host.name(), [=, this, &host](io::Environment& environment) {
         return std::make_unique<LogReplica>(
-            environment, options, peers, world_, host.name(),
+            environment, options, bind, peers, world_, host.name(),
             [this, i](uint64_t epoch) { OnLeads(i, epoch); },
             [this, i, quorum = options.quorum] {
               if (!foreign(i)) disks_.CountMistakes(i, quorum);
@@ -255,8 +265,8 @@ Process& LogCluster::StartSecond(int i) {
   const std::vector<io::Endpoint> peers = Addresses();
   return host(i).Start(name, [=, this](io::Environment& environment) {
     return std::make_unique<LogReplica>(
-        environment, options, peers, world_, name, [](uint64_t) {}, [] {},
-        [](const absl::Status&) {});
+        environment, options, options.address, peers, world_, name,
+        [](uint64_t) {}, [] {}, [](const absl::Status&) {});
   });
 }
 
@@ -401,7 +411,10 @@ void LogCluster::Append(int i, size_t bytes) {
   if (!up(i) || process(i).paused()) return;
   const std::string payload =
       absl::StrCat("payload-", next_payload_++, ".", std::string(bytes, 'x'));
-  process(i).Run([this, i, payload] {
+  // As in a master, only some changes are those of a user, and get a mark.
+  process(i).Run([this, i, payload, is_users = next_payload_ % 5 == 0] {
+    const auto request =
+        is_users ? node(i)->BeginUserRequest("an append") : nullptr;
     node(i)->Append(payload, [this, i, payload](absl::StatusOr<uint64_t> at) {
       if (!at.ok()) return;
       durability_.Acknowledged(*at, payload);
@@ -491,23 +504,46 @@ void LogCluster::Read(int i) {
   // Truncated entries are not delivered to a process that started afterwards.
   const uint64_t base = status(i).base;
   process(i).Run([this, i, base, before = durability_.highest()] {
-    node(i)->Barrier([this, i, base, before](const absl::Status& outcome) {
+    const uint64_t since = agreement_.LastHeartbeatOf(id(i));
+    node(i)->Barrier([=, this](const absl::Status& outcome) {
       if (!outcome.ok()) return;
       ++reads_answered_;
       const LogReplica& reader = *replica(i);
-      if (reader.committed >= before) return;
-      if (std::max(base, reader.base) > before) return;
-      world_.Fail(absl::StrCat("replica", i,
-                               " answered a read without position ", before,
-                               ", which was acknowledged before"));
+      if (reader.committed < before && std::max(base, reader.base) <= before) {
+        world_.Fail(absl::StrCat("replica", i,
+                                 " answered a read without position ", before,
+                                 ", which was acknowledged before",
+                                 agreement_.history().Of(before)));
+      }
+      CheckConfirmed(i, since);
     });
   });
+}
+
+void LogCluster::CheckConfirmed(int i, uint64_t since) {
+  const log::LogStatus view = status(i);
+  const size_t confirmed =
+      std::ranges::count_if(view.members, [&](const std::string& member) {
+        return member == view.member_id ||
+               agreement_.HasConfirmed(member, view.member_id, since);
+      });
+  // The copies of a member count their heartbeats separately.
+  if (confirmed > view.members.size() / 2 || foreign(i) ||
+      world_.faults().of(Fault::kDiskCloned) > 0)
+    return;
+  world_.Fail(absl::StrCat(
+      "replica", i, " answered a read without a quorum: ", confirmed, " of ",
+      view.members.size(), " members have confirmed it"));
 }
 
 // Everything that was acknowledged before lies below its epoch.
 void LogCluster::OnLeads(int i, uint64_t epoch) {
   const uint64_t base = status(i).base;
   durability_.BeginsAt(host(i).name(), base);
+  if (!foreign(i) && !agreement_.IsEpoch(epoch)) {
+    world_.Fail(absl::StrCat("replica", i, " leads in epoch ", epoch,
+                             ", which the log has not chosen"));
+  }
   // A damaged entry may fail to read while it is fetched, but must not be
   // wrong.
   if (base < epoch) ReadOn(i, base, epoch, [](const absl::Status&) {});
@@ -515,7 +551,8 @@ void LogCluster::OnLeads(int i, uint64_t epoch) {
 
 // Without built-in election, any replica may be asked to campaign.
 void LogCluster::OnDeposed(int i, const absl::Status& reason) {
-  if (!options_.builtin_election || foreign(i)) return;
+  if (!options_.builtin_election || !options_.uses_network || foreign(i))
+    return;
   disks_.steady_leader().GaveUp(host(i), reason.message());
 }
 

@@ -53,6 +53,7 @@ class LogDisks::Observer final : public log::LogObserver {
   }
   void OnSent(const log::LogMessage& message) override {
     answers_.OnSent(message);
+    agreement_.OnSent(message);
     disks_.steady_leader_.Sent(*disks_.disks_[i_].host, message);
   }
 
@@ -84,7 +85,7 @@ class LogDisks::Observer final : public log::LogObserver {
 LogDisks::LogDisks(World& world, LogAgreement& agreement)
     : world_(world),
       agreement_(agreement),
-      answers_(world),
+      answers_(world, agreement.history()),
       steady_leader_(world) {}
 
 LogDisks::~LogDisks() = default;

@@ -11,6 +11,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 
 namespace quorate::sim {
 namespace {
@@ -209,7 +210,125 @@ bool Demand::SaysWhy() {
   return !any_replica;
 }
 
+bool IsSound(LogCluster& log, int i) {
+  return !log.retired(i) && !log.foreign(i) && !log.disks().WasQuarantined(i) &&
+         log.disks().Known(i).state == DiskState::kWhole;
+}
+
+bool IsMajorityOfAll(LogCluster& log, const std::vector<int>& replicas) {
+  return std::ranges::all_of(
+      log.agreement().LiveMemberships(), [&](const auto& members) {
+        const size_t present = std::ranges::count_if(replicas, [&](int i) {
+          return std::ranges::count(members, log.disks().MemberOn(i)) != 0;
+        });
+        return present > members.size() / 2;
+      });
+}
+
+// Appends at every leader among `replicas` until one append is acknowledged.
+bool AppendsWithin(World& world, LogCluster& log,
+                   const std::vector<int>& replicas, io::Duration at_most) {
+  const uint64_t before = log.acknowledged();
+  const auto leads = [&](int i) {
+    return log.progress(i).state == State::kLeading;
+  };
+  for (const io::Instant end = world.now() + at_most;
+       world.now() < end && !world.failure();) {
+    const bool has_leader = std::ranges::any_of(replicas, leads);
+    for (const int i : replicas) {
+      if (leads(i)) log.Append(i);
+      if (!has_leader && log.progress(i).state == State::kFollowing)
+        log.Elect(i);
+    }
+    if (world.RunUntil([&] { return log.acknowledged() > before; },
+                       kAppendAgain))
+      return true;
+  }
+  return false;
+}
+
+// A follower that only receives nothing still asks for pre-votes.
+void CheckReportedSilence(World& world, LogCluster& log, int leader,
+                          int absent) {
+  for (const log::LogStatus::Peer& peer : log.status(leader).peers) {
+    const bool is_silent = peer.id == log.disks().MemberOn(absent) &&
+                           (!log.up(absent) || peer.silent > 3s);
+    if (peer.member && is_silent != (peer.state == "silent"))
+      world.Fail(absl::StrCat("replica", leader, " reports ",
+                              log.agreement().history().HostOf(peer.id), " as ",
+                              peer.state, " while replica", absent,
+                              " is away"));
+  }
+}
+
 }  // namespace
+
+std::vector<int> DrawMajority(LogCluster& log, io::Random& random) {
+  std::vector<int> majority;
+  for (int i = 0; i < log.size(); ++i) {
+    if (!IsSound(log, i)) continue;
+    const auto place = static_cast<int>(random.Below(majority.size() + 1));
+    majority.insert(majority.begin() + place, i);
+  }
+  if (!IsMajorityOfAll(log, majority)) return {};
+  for (const int i : std::vector<int>(majority)) {
+    std::erase(majority, i);
+    if (!IsMajorityOfAll(log, majority)) majority.push_back(i);
+  }
+  return majority;
+}
+
+void AwaitProgress(World& world, LogCluster& log,
+                   const std::vector<int>& majority, io::Duration delay) {
+  const std::string healed =
+      absl::StrCat("replica", absl::StrJoin(majority, ", replica"));
+  if (!AppendsWithin(world, log, majority, kLeader + kAppend + delay)) {
+    // A change that was only requested may have been proposed since.
+    if (!IsMajorityOfAll(log, majority))
+      return world.Tolerate("a healed majority halted: the members changed");
+    return world.FailStuck(
+        "a healed majority acknowledges nothing\n  healed: " + healed);
+  }
+  const uint64_t position = log.durability().highest();
+  const auto has_learned = [&](int i) {
+    return log.progress(i).learned_upto > position;
+  };
+  if (world.RunUntil([&] { return std::ranges::all_of(majority, has_learned); },
+                     kConvergence + delay))
+    return;
+  world.FailStuck("a healed replica does not catch up\n  healed: " + healed);
+}
+
+void CheckEachFollowerIsSpare(
+    World& world, LogCluster& log,
+    const std::function<void(int replica, bool is_absent)>& set_absent) {
+  // A replica may vote again, and a leader may raise its ballot.
+  constexpr io::Duration kReturn = 4s;
+  constexpr io::Duration kAbsence = 4s;
+  world.RunFor(kReturn);
+  const int leader = AskForLeader(log);
+  if (leader < 0) return;
+  const log::LogStatus before = log.status(leader);
+  const std::vector<int> members = log.Members(leader);
+  if (members.size() < std::max<size_t>(3, before.members.size()) ||
+      before.metrics.at("log/members_changing") != 0 ||
+      !std::ranges::all_of(members, [&](int i) { return IsSound(log, i); }))
+    return;
+  for (const int follower : members) {
+    if (follower == leader) continue;
+    set_absent(follower, true);
+    const bool appends = AppendsWithin(world, log, {leader}, kAppend);
+    world.RunFor(kAbsence);
+    CheckReportedSilence(world, log, leader, follower);
+    set_absent(follower, false);
+    world.RunFor(kReturn);
+    if (log.agreement().members() != before.members) return;
+    if (appends && log.status(leader).epoch == before.epoch) continue;
+    return world.Fail(absl::StrCat("replica", leader,
+                                   " cannot lead without replica", follower,
+                                   ", although all other members are sound"));
+  }
+}
 
 int AskForLeader(LogCluster& log) {
   const auto leaders = [&log] {

@@ -24,6 +24,22 @@ namespace quorate::sim {
 // halt is watched for as long as one that must halt.
 Recovery AwaitRecovery(World& world, LogCluster& log);
 
+// Draws few replicas with sound disks that are a majority of the old and of the
+// new members. Returns none if there is no such set.
+std::vector<int> DrawMajority(LogCluster& log, io::Random& random);
+// Requires an acknowledged append from `majority`, which runs and has working
+// links, and that all of them learn it. `delay` is added to the usual bounds.
+void AwaitProgress(World& world, LogCluster& log,
+                   const std::vector<int>& majority, io::Duration delay = {});
+
+// Takes each follower away in turn, and requires that the leader stays and
+// acknowledges appends. It needs the built-in election, and does nothing unless
+// at least three members are all sound. `set_absent` injects and ends the
+// fault.
+void CheckEachFollowerIsSpare(
+    World& world, LogCluster& log,
+    const std::function<void(int replica, bool is_absent)>& set_absent);
+
 // Asks a replica to campaign if the replicas do not elect by themselves.
 // Returns the leader, or -1 unless exactly one replica leads.
 int AskForLeader(LogCluster& log);

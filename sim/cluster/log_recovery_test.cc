@@ -137,7 +137,8 @@ TEST(LogRecoveryTest, AForgottenPromiseIsSeenWhenTheDiskIsOpened) {
   log.Start(0);
   world.RunFor(1s);
   const std::string said = world.failure().value_or("");
-  EXPECT_TRUE(absl::StrContains(said, "replica0/disk0 promised round")) << said;
+  EXPECT_TRUE(absl::StrContains(said, "replica0/disk0 promised ballot"))
+      << said;
 }
 
 // The read is retried, and keeps returning errors.

@@ -58,7 +58,13 @@ Node::~Node() {
   TurnOff();
 }
 
+void Node::PowerOff() {
+  stays_off_ = true;
+  LosePower();
+}
+
 void Node::Restart() {
+  stays_off_ = false;
   if (running()) return;
   if (second_runs()) second_->Kill();
   // A suspended host wakes with the same boot id.
@@ -76,7 +82,9 @@ void Node::Restart() {
   process_->on_ended = [this](const Process::Ended& ended) {
     if (on_ended) on_ended(*this, ended);
     if (restart_after_) {
-      world().After(*restart_after_, "supervisor", [this] { Restart(); });
+      world().After(*restart_after_, "supervisor", [this] {
+        if (!stays_off_) Restart();
+      });
     }
   };
 }
@@ -157,6 +165,9 @@ master::MasterOptions MasterNode::NextOptions() const {
 ProgramFactory MasterNode::MakeFactory() {
   master::MasterOptions options = NextOptions();
   options.protocol = protocol();
+  if (std::exchange(last_quorum_, quorum()).value_or(quorum()) != quorum())
+    OpenSpan(world(), name())
+        .Begin(absl::StrCat("restarts with --quorum=", quorum()));
   zookeeper_elects_ = options.zk && options.masters.empty();
   return FactoryOf<master::Master>(std::move(options));
 }

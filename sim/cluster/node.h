@@ -38,8 +38,12 @@ class Node : public Host {
   // Starts the program, again if it has ended, as a supervisor would; boots a
   // machine that has no power. Nothing happens while the program runs.
   void Restart();
-  // From now on, restarts the program this long after each of its exits.
+  // From now on, restarts the program this long after each of its ends. That
+  // also boots the host after LosePower, as after a short outage.
   void Supervise(io::Duration after) { restart_after_ = after; }
+  // Like LosePower, but the host stays off until Restart, even if it is
+  // supervised.
+  void PowerOff();
 
   // These have no effect while the program is not running.
   void Kill();
@@ -105,6 +109,7 @@ class Node : public Host {
   Process* process_ = nullptr;
   Process* second_ = nullptr;  // the latest
   int boots_ = 1;
+  bool stays_off_ = false;
   bool other_flags_ = false;
   wire::Versions protocol_;
   wire::Versions last_protocol_;  // of the latest start
@@ -144,6 +149,7 @@ class MasterNode final : public Node {
 
   master::MasterOptions options_;
   bool zookeeper_elects_ = false;
+  std::optional<int> last_quorum_;  // That of the latest start.
 };
 
 class AgentNode final : public Node {

@@ -288,6 +288,20 @@ void Network::ClearAllFaults() {
   if (any) world_.Note("network", "is whole again", uint64_t{0});
 }
 
+std::string Network::DescribeCuts() const {
+  std::string text;
+  for (const auto& [from, host] : hosts_) {
+    std::string unreached;
+    for (const auto& [to, other] : hosts_) {
+      if (!Reaches(from, to)) absl::StrAppend(&unreached, ", ", other->name());
+    }
+    if (unreached.empty()) continue;
+    absl::StrAppend(&text, "  cut: from ", host->name(), " to",
+                    unreached.substr(1), "\n");
+  }
+  return text;
+}
+
 bool Network::Reaches(const std::string& from, const std::string& to) const {
   if (cuts_ == 0) return true;
   const auto found = links_by_ends_.find({from, to});

@@ -89,6 +89,8 @@ class Network {
   void ClearAllFaults();
   [[deprecated]] void MendAll() { ClearAllFaults(); }
   bool Reaches(const std::string& from, const std::string& to) const;
+  // Returns a line for each host whose traffic to others is cut.
+  std::string DescribeCuts() const;
 
   // A firewall resets the connections between the two hosts, and refuses new
   // ones from `from` to `to`, until ClearAllFaults.
@@ -182,6 +184,8 @@ class Network {
   uint16_t next_port_;
   uint64_t next_stream_ = 1;
   std::map<std::string, io::Instant> last_stalls_;  // by ip
+  const World::DiagnosticsHandle diagnostics_ =
+      world_.AddDiagnostics([this] { return DescribeCuts(); });
 };
 
 }  // namespace quorate::sim

@@ -35,7 +35,8 @@ void Narrator::OnSpan(io::Instant when, absl::string_view subject,
   if (subject == "user") {
     if (begins) text = absl::StrCat("> ", name);
   } else if (absl::StartsWith(name, "leads") ||
-             absl::StartsWith(name, "votes")) {
+             absl::StartsWith(name, "votes") ||
+             absl::StartsWith(name, "restarts")) {
     if (begins) text = absl::StrCat(subject, " ", name);
   } else if (name == "no power") {
     text = absl::StrCat(subject, begins ? " loses power" : " boots");
@@ -50,19 +51,30 @@ void Narrator::OnSpan(io::Instant when, absl::string_view subject,
 void Narrator::TellCut() {
   if (links_.empty()) return;
   const auto links = std::exchange(links_, {});
+  std::set<std::string> senders;
+  std::set<std::string> receivers;
+  bool is_mutual = true;
+  for (const auto& [from, to] : links) {
+    senders.insert(from);
+    receivers.insert(to);
+    is_mutual &= links.contains({to, from});
+  }
   std::string text = absl::StrCat(links.size(), " links are");
-  for (const auto& [host, unused] : links) {
+  if (!is_mutual && senders.size() * receivers.size() == links.size()) {
+    text = absl::StrCat("the traffic from ", absl::StrJoin(senders, ", "),
+                        " to ", absl::StrJoin(receivers, ", "), " is");
+  } else if (is_mutual) {
+    // The second side is whatever the first host does not reach.
     std::set<std::string> others;
-    size_t own = 0;
     for (const auto& [from, to] : links) {
-      if (from != host && to != host) break;
-      others.insert(from == host ? to : from);
-      ++own;
+      if (from == *senders.begin()) others.insert(to);
     }
-    if (own < links.size()) continue;
-    text = absl::StrCat("the links between ", host, " and ",
-                        absl::StrJoin(others, ", "), " are");
-    break;
+    std::erase_if(senders,
+                  [&](const auto& one) { return others.contains(one); });
+    if (others.size() < senders.size()) std::swap(others, senders);
+    if (2 * senders.size() * others.size() == links.size())
+      text = absl::StrCat("the links between ", absl::StrJoin(senders, ", "),
+                          " and ", absl::StrJoin(others, ", "), " are");
   }
   Tell(links_at_, text + (links_are_cut_ ? " cut" : " healed"));
 }

@@ -9,6 +9,7 @@
 #include "sim/report/chrome_trace.h"
 #include "sim/report/event_log.h"
 #include "sim/report/marks.h"
+#include "sim/report/narrator.h"
 #include "sim/report/observer_list.h"
 #include "sim/report/recording.h"
 #include "sim/report/timeline_page.h"
@@ -209,6 +210,24 @@ TEST(EventLogTest, OneMayEndEarlier) {
   const auto difference = FirstDifference(begin, whole);
   ASSERT_TRUE(difference.has_value());
   EXPECT_TRUE(absl::StrContains(*difference, "part at line 2.")) << *difference;
+}
+
+TEST(NarratorTest, TellsTheSidesAndTheDirectionOfACut) {
+  const auto tell = [](const std::vector<std::string>& links, bool begins) {
+    std::string told;
+    {
+      Narrator narrator([&](const std::string& line) { told = line; });
+      for (const std::string& link : links)
+        narrator.OnSpan({}, link.substr(0, 1), "cut off from " + link.substr(1),
+                        begins);
+    }
+    return told.substr(told.find("s  ") + 3);
+  };
+  EXPECT_EQ(tell({"ab"}, true), "the traffic from a to b is cut");
+  EXPECT_EQ(tell({"ab", "ac"}, false), "the traffic from a to b, c is healed");
+  EXPECT_EQ(tell({"ac", "ca", "bc", "cb"}, true),
+            "the links between c and a, b are cut");
+  EXPECT_EQ(tell({"ab", "bc"}, true), "2 links are cut");
 }
 
 }  // namespace

@@ -188,9 +188,13 @@ const HIGHLIGHT_LIMIT = 1500;
 // Links that are cut at one instant are one cut: of the host that is on all of
 // them, if there is one.
 function wordsOfCuts(cuts) {
-  if (cuts.length === 1) return `${names[cuts[0].subject]} ${cuts[0].name}`;
   const pairs = cuts.map((cut) =>
     [names[cut.subject], cut.name.slice("cut off from ".length)]);
+  const [senders, receivers] =
+    [0, 1].map((end) => [...new Set(pairs.map((pair) => pair[end]))]);
+  if (!senders.some((host) => receivers.includes(host))) {
+    return `cut from ${senders.join(", ")} to ${receivers.join(", ")}`;
+  }
   const all = pairs[0].find((host) => pairs.every((pair) =>
     pair.includes(host)));
   if (!all) return `${cuts.length} links are cut`;
@@ -208,6 +212,18 @@ function cutHighlights() {
   }
   return [...byTime.values()].map((cuts) => (
     {t: cuts[0].t, item: cuts[0], class: "cut", words: wordsOfCuts(cuts)}));
+}
+
+// A cut that lasts until the end of the run has not healed.
+function healHighlights() {
+  const healed = spans.filter((span) =>
+    span.class === "cut" && span.ends < run.end);
+  return [...new Set(healed.map((span) => span.ends))].map((t) => {
+    const links = healed.filter((span) => span.ends === t);
+    const words = links.length === 1 ? "1 link heals"
+      : `${links.length} links heal`;
+    return {t, item: links[0], class: "term", words};
+  });
 }
 
 // Merges consecutive equal entries into one with a count.
@@ -243,10 +259,16 @@ function voteHighlights() {
 const ECHOES = ["segment-stalled", "connection-broken", "members-changed"];
 
 function buildHighlights() {
-  const highlights = [...cutHighlights(), ...voteHighlights()];
+  const highlights =
+    [...cutHighlights(), ...healHighlights(), ...voteHighlights()];
   const powerless = new Set();
+  const restarted = new Set();
   for (const span of spans) {
     if (span.class === "power") powerless.add(span.subject + " " + span.t);
+    if (span.name.startsWith("restarts")) {
+      restarted.add(span.subject + " " + span.t);
+      highlights.push({t: span.t, item: span, class: "fault"});
+    }
     const [kind, what] = {
       term: ["term", span.name], paused: ["fault", "is " + span.name],
       power: ["crash", "loses power"], step: ["step", span.name]}[span.class] || [];
@@ -258,7 +280,11 @@ function buildHighlights() {
     // That a host has no power is said once.
     if (powerless.has(note.subject + " " + note.t)) continue;
     if (ECHOES.includes(note.what)) continue;
-    if (note.style === "crash" || note.fault) {
+    if (note.what === "other-flags") {
+      if (restarted.has(note.subject + " " + note.t)) continue;
+      highlights.push({t: note.t, item: note, class: note.style,
+        words: `${names[note.subject]} restarts with other flags`});
+    } else if (note.style === "crash" || note.fault) {
       highlights.push({t: note.t, item: note, class: note.style});
     }
   }

@@ -74,6 +74,17 @@ void DrawWork(io::Random& random, Plan& plan) {
             random.Below(4) == 0 ? random.Below(30 << 10) : 0, 0, 1 << 20});
 }
 
+// Production's segments take much memory, so only a few small clusters get
+// them.
+void DrawProductionOptions(io::Random& random, Plan& plan) {
+  for (const char* name : {"appends-on-full-disk", "marks"})
+    plan.Add({name, Kind::kOption, random.Below(4) == 0 ? 0U : 1U, 0, 1});
+  const uint64_t drawn = random.Below(32);
+  const uint64_t hosts = FoundersOf(plan) + plan.at("spares");
+  const uint64_t mib = hosts > 3 || drawn > 3 ? 0 : drawn == 0 ? 32 : 8;
+  plan.Add({"segment-mib", Kind::kOption, mib, 0, 32});
+}
+
 log::LogOptions LogOptionsOf(const Plan& plan) {
   const auto ms = [&](const char* name) {
     return std::chrono::milliseconds(plan.at(name));
@@ -85,7 +96,10 @@ log::LogOptions LogOptionsOf(const Plan& plan) {
   options.max_election_timeout = ms("election-ms") + ms("election-more-ms");
   options.retry_interval = ms("retry-ms");
   options.scrub_interval = ms("scrub-ms");
-  options.segment_bytes = plan.at("segment-kib") << 10;
+  options.segment_bytes =
+      std::max(plan.at("segment-kib") << 10, plan.at("segment-mib") << 20);
+  options.appends_on_full_disk = plan.at("appends-on-full-disk") != 0;
+  if (plan.at("marks") != 0) options.rivalry = log::LogOptions::Rivalry::kByUse;
   return options;
 }
 
@@ -178,12 +192,14 @@ class LogSwarm {
   void Stall(int from, int to, io::Duration time);
   void ReplaceWiped(int leader);
   void HealAll();
+  void HealChangingMajority(io::Random& random);
   void AskOracle();
   void InjectDataLoss();
   // Returns the replicas that were healed and must serve.
   std::vector<int> HealCore();
   void SufferOn(const std::vector<int>& core);
   io::Duration Elections() const;
+  void AwaitOpenDisks(const std::vector<int>& core);
   void AwaitService(const std::vector<int>& core);
   void KeepLeader();
   void AwaitAppend(const std::vector<int>& core, io::Duration at_most);
@@ -442,11 +458,40 @@ void LogSwarm::KeepLeader() {
     }
     return epoch;
   };
+  // A rival may have won its pre-vote before this leader was known.
+  Await(
+      [this] {
+        for (int i = 0; i < log_.size(); ++i) {
+          if (log_.progress(i).state == log::LogStatus::State::kElecting)
+            return false;
+        }
+        return log_.Leaders().size() == 1;
+      },
+      7s + Elections(), "all elections end");
   const uint64_t epoch = latest();
   world_.RunFor(20s);
   if (epoch == 0 || latest() != epoch) {
     world_.Fail(absl::StrCat("epoch ", epoch, " ended without need"));
   }
+  CheckEachFollowerIsSpare(world_, log_, [this](int i, bool is_absent) {
+    is_absent ? log_.Retire(i) : log_.Start(i);
+  });
+}
+
+// The others are cut off before anything heals, so that they cannot help with a
+// change that is under way.
+void LogSwarm::HealChangingMajority(io::Random& random) {
+  const std::vector<int> majority = DrawMajority(log_, random);
+  injector_.End();
+  for (int i = 0; i < log_.size(); ++i) {
+    if (std::ranges::count(majority, i) != 0) continue;
+    for (int other = 0; other < log_.size(); ++other) log_.Cut(i, other);
+  }
+  if (!majority.empty()) {
+    AwaitOpenDisks(majority);
+    AwaitProgress(world_, log_, majority, Elections());
+  }
+  log_.network().ClearAllFaults();
 }
 
 // The data-loss phase destroys any number of the disks that the fault phase has
@@ -490,6 +535,7 @@ std::vector<int> LogSwarm::HealCore() {
   auto random = world_.NewRandom("core");
   std::vector<int> core;
   if (MembersChange()) {
+    HealChangingMajority(*world_.NewRandom("majority"));
     HealAll();
     world_.RunFor(kLongestChange);
     core = log_.Members(0);
@@ -554,9 +600,7 @@ io::Duration LogSwarm::Elections() const {
                   : std::max(longest, kLongestOtherElection));
 }
 
-// Checks the protocol's bounds for an election, an append, and the convergence
-// of the core. The first 7 s allow for round trips and disks.
-void LogSwarm::AwaitService(const std::vector<int>& core) {
+void LogSwarm::AwaitOpenDisks(const std::vector<int>& core) {
   // One may have got a directory whose own replica had ended: an operator has
   // to stop it.
   for (Process* process : second_processes_) {
@@ -571,6 +615,12 @@ void LogSwarm::AwaitService(const std::vector<int>& core) {
         });
       },
       180s, "every disk is opened");
+}
+
+// Checks the protocol's bounds for an election, an append, and the convergence
+// of the core. The first 7 s allow for round trips and disks.
+void LogSwarm::AwaitService(const std::vector<int>& core) {
+  AwaitOpenDisks(core);
   Await([&] { return CoreLeads(core); }, 7s + Elections(),
         "a majority has a leader");
   // A replica looks every 5 s whether its disk has space again.
@@ -662,6 +712,7 @@ Plan DrawLogPlan(uint64_t seed) {
   const uint64_t stale_reads = 100 + random->Below(900);
   plan.Add({"stale-reads", Kind::kWork,
             plan.at("rivals") != 0 ? stale_reads : 0, 0, 10000});
+  DrawProductionOptions(*random, plan);
   return plan;
 }
 

@@ -208,7 +208,8 @@ void World::FailStuck(std::string cause) {
   if (failure_ || miss_) return;
   for (const auto& called : diagnostics_) {
     if (const DiagnosticsHandle handle = called.lock()) {
-      absl::StrAppend(&cause, "\n", (*handle)());
+      if (const std::string text = (*handle)(); !text.empty())
+        absl::StrAppend(&cause, cause.ends_with('\n') ? "" : "\n", text);
     }
   }
   Disappoint(FailureKind::kStuck, std::move(cause));

@@ -17,7 +17,8 @@ void Durability::Acknowledged(uint64_t position, const std::string& payload) {
   payloads_.emplace(position, payload);
   if (!agreement_.Holds(position, payload)) {
     world_.Fail(absl::StrCat("position ", position,
-                             " was acknowledged and holds something else"));
+                             " was acknowledged and holds something else",
+                             agreement_.history().Of(position)));
   }
 }
 
@@ -39,21 +40,24 @@ void Durability::Read(const std::string& subject, uint64_t from, uint64_t to,
     found.emplace(entry.position, entry.payload);
     if (agreement_.Holds(entry.position, entry.payload)) continue;
     world_.Fail(absl::StrCat(subject, " reads at position ", entry.position,
-                             " an entry that no replica has learned there"));
+                             " an entry that no replica has learned there",
+                             agreement_.history().Of(entry.position)));
   }
   const auto end = payloads_.lower_bound(to);
   for (auto at = payloads_.lower_bound(from); at != end; ++at) {
     if (found.count(*at) != 0) continue;
     world_.Fail(absl::StrCat(subject, " reads at position ", at->first,
                              " something else than the append that was "
-                             "acknowledged there"));
+                             "acknowledged there",
+                             agreement_.history().Of(at->first)));
   }
 }
 
 void Durability::EndsAt(const std::string& subject, uint64_t end) {
   if (payloads_.empty() || highest() < end) return;
   world_.Fail(absl::StrCat(subject, " ends at position ", end,
-                           ", and position ", highest(), " was acknowledged"));
+                           ", and position ", highest(), " was acknowledged",
+                           agreement_.history().Of(highest())));
 }
 
 }  // namespace quorate::sim

@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/log/paxos/log.pb.h"
-#include "core/log/paxos/messages.h"
 
 namespace quorate::sim {
 namespace {
@@ -51,6 +50,8 @@ class DurableAnswers::Observer final : public log::LogObserver {
 };
 
 DurableAnswers::DurableAnswers(World& world) : world_(world) {}
+DurableAnswers::DurableAnswers(World& world, const LogHistory& history)
+    : world_(world), history_(history) {}
 DurableAnswers::~DurableAnswers() = default;
 
 log::LogObserver* DurableAnswers::Observe() {
@@ -70,14 +71,16 @@ void DurableAnswers::Record(Member& member, const log::LogMessage& message) {
 void DurableAnswers::Check(const Member& member, const Incarnation& incarnation,
                            const log::LogMessage& message) {
   const auto fail = [&](const std::string& deed) {
-    world_.Fail(absl::StrCat("member ", log::ShortId(message.from()),
-                             " answers that it has ", deed,
-                             ", before that is durable"));
+    world_.Fail(absl::StrCat(
+        history_.HostOf(message.from()), " answers that it has ", deed,
+        ", before that is durable",
+        history_.Of(message.has_write_reply() ? message.write_reply().position()
+                                              : message.learned_upto())));
   };
   if (const log::BallotProto* promised = PromiseIn(message)) {
     const BallotKey ballot = KeyOf(*promised);
     if (ballot > incarnation.shown && ballot > member.promised) {
-      fail(absl::StrCat("promised round ", ballot.first));
+      fail(absl::StrCat("promised ballot ", history_.Describe(ballot)));
     }
   }
   const log::WriteReply& reply = message.write_reply();

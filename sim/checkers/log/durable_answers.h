@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "core/log/log_node.h"
+#include "sim/checkers/log/log_history.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim {
@@ -23,6 +24,8 @@ class DurableAnswers {
  public:
   // `world` outlives the checker; a violation fails its run.
   explicit DurableAnswers(World& world);
+  // `history` outlives the checker, and gives its reports the names of hosts.
+  DurableAnswers(World& world, const LogHistory& history);
   ~DurableAnswers();
 
   // Returns an observer for one incarnation of a replica.
@@ -50,6 +53,8 @@ class DurableAnswers {
              const log::LogMessage& message);
 
   World& world_;
+  const LogHistory no_history_{world_};
+  const LogHistory& history_ = no_history_;
   std::vector<std::unique_ptr<Observer>> observers_;
   std::map<std::string, Member> members_;  // by id
 };

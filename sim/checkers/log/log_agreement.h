@@ -9,8 +9,12 @@
 //   even across crashes.
 // * Proposals: a ballot proposes one entry at a position. Once a quorum of the
 //   position's members has voted for an entry in one ballot, every higher
-//   ballot proposes that entry.
+//   ballot proposes that entry. It proposes only with the promises of half of
+//   the members.
 // * Each client entry is in the log once, if clients append nothing twice.
+// * Changes: new members are proposed only after half of them have
+// promised.
+// * Starts: a replica votes only once a majority has answered its Hello.
 // * Identity: a member whose disk was lost never votes again.
 
 #ifndef QUORATE_SIM_CHECKERS_LOG_LOG_AGREEMENT_H_
@@ -26,17 +30,19 @@
 #include <vector>
 
 #include "core/log/log_node.h"
+#include "sim/checkers/log/log_history.h"
 #include "sim/world/world.h"
 
 namespace quorate::log {
 class EntryProto;
-}
+class Write;
+}  // namespace quorate::log
 
 namespace quorate::sim {
 
 class LogAgreement {
  public:
-  // The suffix of the cause of the one violation that no protocol can prevent:
+  // Ends the first line of the one violation that no protocol can prevent:
   // an entry was chosen only with votes that a restored disk no longer has.
   static constexpr char kVoteForgotten[] =
       ", with a vote that a restored disk has forgotten";
@@ -51,6 +57,10 @@ class LogAgreement {
 
   // Whether no client appends the same bytes twice.
   bool appends_differ = true;
+  // Whether no disk is copied, or forgets a vote unknowingly. A ballot must
+  // then respect every entry that a lower one may still choose, and not only a
+  // chosen one. Starts are only checked then.
+  bool disks_remember = false;
   // Called for each entry when the first replica learns it, in position order.
   std::function<void(uint64_t position, const log::EntryProto& entry)> on_entry;
 
@@ -80,6 +90,19 @@ class LogAgreement {
   bool IsEpoch(uint64_t position) const;
   // The newest membership that any replica has learned. Empty before the first.
   const std::vector<std::string>& members() const;
+  // The memberships that may have to decide positions from now on: the two
+  // newest that are learned, and those that are only proposed.
+  std::vector<std::vector<std::string>> LiveMemberships() const;
+  // The number of the leader's latest heartbeat, and whether `member` has sent
+  // its consent to a later one than `since`.
+  uint64_t LastHeartbeatOf(const std::string& leader) {
+    return heartbeats_[leader].sent;
+  }
+  bool HasConfirmed(const std::string& member, const std::string& leader,
+                    uint64_t since) const;
+  const LogHistory& history() const { return history_; }
+  // Lists the hosts of members(), for the report of a stuck run.
+  std::string DescribeMembers() const;
   // Returns the member that is or was on this disk, or "" before it was opened.
   std::string MemberOn(const std::string& disk) const;
   // Returns the positions at which an entry was chosen, even if not yet
@@ -105,6 +128,7 @@ class LogAgreement {
     // By member: the value of `votes_` before its vote.
     std::map<std::string, uint64_t> votes;
     std::set<std::string> forgotten;  // Members whose vote was forgotten.
+    bool is_sent = false;
   };
   struct Position {
     std::map<BallotKey, Proposal> proposals;
@@ -115,6 +139,16 @@ class LogAgreement {
   };
 
   static bool IsForgotten(const Position& at, const std::string& entry);
+  // Fails the run with the history of the position.
+  void Violate(uint64_t position, const std::string& cause);
+  void Sent(const log::LogMessage& message);
+  void CheckStart(const log::LogMessage& message);
+  void NameEntry(const log::EntryProto& entry);
+  void CheckPromises(const log::Write& write);
+  bool HasHalfPromised(const std::vector<std::string>& members,
+                       const BallotKey& ballot);
+  void CheckOpenProposals(uint64_t position, const BallotKey& ballot);
+  void ProposedMembers(const log::Write& write);
   const Observer* Find(const std::string& disk) const;
   void Learned(const std::string& disk, uint64_t position,
                const log::EntryProto& parsed, const std::string& entry);
@@ -131,7 +165,20 @@ class LogAgreement {
   std::map<uint64_t, std::string> learned_;
   std::set<std::string> payloads_;  // each is appended once
   std::map<uint64_t, std::vector<std::string>> configs_;
+  // By position and ballot.
+  std::map<std::pair<uint64_t, BallotKey>, std::vector<std::string>>
+      proposed_configs_;
   std::map<uint64_t, Position> positions_;
+  LogHistory history_{world_};
+  // The members that have answered a ballot with their promises.
+  std::map<BallotKey, std::set<std::string>> promises_;
+  // By member: the replicas that have answered its Hello since its start.
+  std::map<std::string, std::set<std::string>> witnesses_;
+  struct Heartbeats {
+    uint64_t sent = 0;
+    std::map<std::string, uint64_t> confirmed;  // By member.
+  };
+  std::map<std::string, Heartbeats> heartbeats_;  // By leader, since its start.
   uint64_t votes_ = 0;
   std::set<std::string> lost_;  // disks
   std::set<std::string> dead_;  // members without a disk

@@ -49,6 +49,30 @@ TEST(LogAgreementTest, OneEntryAtAPosition) {
             "");
 }
 
+TEST(LogAgreementTest, AViolationShowsTheHistoryOfItsPosition) {
+  const std::string cause = Agrees([](LogAgreement& c) {
+    log::LogObserver& first = *c.Observe("replica0/disk0");
+    log::LogObserver& second = *c.Observe("replica1/disk0");
+    first.OnOpened("a");
+    second.OnOpened("b");
+    first.OnPromised(3, "a");
+    first.OnProposed(1, 3, "a", "xx", {"a"});
+    first.OnProposed(2, 3, "a", "zz", {"a"});
+    first.OnVoted(1, 3, "a", "xx");
+    second.OnProposed(1, 3, "b", "yy", {"a"});
+  });
+  EXPECT_EQ(cause,
+            "ballot 3/replica1 proposed another entry at position 1 than the "
+            "one that 3/replica0 has chosen\n"
+            "The history of position 1:\n"
+            "    0.000000  replica0  starts from replica0/disk0\n"
+            "    0.000000  replica1  starts from replica1/disk0\n"
+            "    0.000000  replica0  promises 3/replica0\n"
+            "    0.000000  replica0  proposes append 7878 in 3/replica0\n"
+            "    0.000000  replica0  votes for append 7878 in 3/replica0\n"
+            "    0.000000  replica1  proposes append 7979 in 3/replica1");
+}
+
 TEST(LogAgreementTest, PromisesAndVotesNeverDecrease) {
   EXPECT_NE(Agrees([](LogAgreement& c) {
               c.Observe("a")->OnPromised(3, "n");
@@ -102,7 +126,7 @@ TEST(LogAgreementTest, BlamesARestoredDiskOnlyForAVoteThatWasNeeded) {
       c.Observe("c")->OnProposed(1, 99, "c", "another", {"a", "b", "c"});
     });
     EXPECT_NE(cause, "");
-    return cause.ends_with(LogAgreement::kVoteForgotten);
+    return cause.find(LogAgreement::kVoteForgotten) != std::string::npos;
   };
   EXPECT_TRUE(blames({"a", "b"}, /*recent=*/false));
   EXPECT_FALSE(blames({"a", "b"}, /*recent=*/true));

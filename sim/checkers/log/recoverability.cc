@@ -84,6 +84,12 @@ Prognosis Foresee(const LogAgreement& agreement,
     possible.insert(replica.member);
     if (whole) sure.insert(replica.member);
   }
+  // A change may have added a member whose disk has been wiped since.
+  for (const auto& proposed : agreement.LiveMemberships()) {
+    const size_t present = std::ranges::count_if(
+        replicas, [&](const auto& each) { return IsMember(proposed, each); });
+    all_whole = all_whole && present == proposed.size();
+  }
   if (sure.size() >= quorum && (members_settled || all_whole)) {
     return {Recovery::kMust, "a majority of whole disks runs", {}, {}};
   }

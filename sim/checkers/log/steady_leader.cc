@@ -158,7 +158,8 @@ void SteadyLeader::GaveUp(Host& host, absl::string_view reason,
     challenged = std::min(challenged, rival.challenged);
   }
   const io::Instant since = challenged - kPatience;
-  if (configured_ > since) {
+  // The first members are no change, and a young term has no majority yet.
+  if (configured_ > since && config_position_ > 1) {
     return world_.Tolerate("a leader stepped down: the members had changed");
   }
   if (!HasMajority(leader, since)) {

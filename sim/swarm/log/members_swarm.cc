@@ -482,12 +482,19 @@ Plan DrawMembersPlan(uint64_t seed) {
   plan.Add({"restore", Plan::Kind::kOption, random->Below(2), 0, 1});
   const uint64_t mistakes = std::max<uint64_t>(random->Below(8), 3) - 3;
   plan.Add({"mistakes", Plan::Kind::kStrength, mistakes, 0, 50});
+  plan.Add({"truncations", Plan::Kind::kOption, random->Below(2), 0, 1});
+  const uint64_t founded = random->Below(5) == 0 ? 1 : 0;
+  plan.Add({"founded", Plan::Kind::kOption, founded, 0, 1});
+  plan.Add({"host-decides", Plan::Kind::kOption, random->Below(2), 0, 1});
   return plan;
 }
 
 void RunMembersSwarm(World& world, const Plan& plan) {
   if (const uint64_t mistakes = plan.at("mistakes"); mistakes > 0)
-    return MakeMistakes(world, *world.NewRandom("mistakes"), mistakes);
+    return MakeMistakes(world, *world.NewRandom("mistakes"), mistakes,
+                        {.truncates = plan.at("truncations") != 0,
+                         .is_founded = plan.at("founded") != 0,
+                         .host_decides = plan.at("host-decides") != 0});
   MembersSwarm(world, plan).Run();
 }
 

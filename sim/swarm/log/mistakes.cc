@@ -21,8 +21,24 @@ using std::chrono_literals::operator""s;
 
 class FallibleOperator {
  public:
-  FallibleOperator(World& world, io::Random& choices)
-      : world_(world), choices_(choices), log_(world) {}
+  FallibleOperator(World& world, io::Random& choices,
+                   const MistakeOptions& options)
+      : world_(world), choices_(choices), log_(world) {
+    if (options.truncates) log_.BeginTruncations();
+    if (options.is_founded && options.host_decides) log_.LetHostsDecide();
+  }
+
+  // The host and its copies take turns at two addresses.
+  void RunFounded(uint64_t mistakes) {
+    log_.Start(0, kFounded);
+    log_.Check();
+    for (; mistakes > 0 && !world_.failure(); --mistakes) {
+      if (log_.Writers().size() != 1)
+        return log_.Fail("neither the host nor its copy takes writes");
+      MoveOrClone(*log_.Writers().begin());
+      log_.Check();
+    }
+  }
 
   void Run(uint64_t mistakes) {
     const auto releases = world_.NewRandom("releases of the hosts");
@@ -48,6 +64,8 @@ class FallibleOperator {
  private:
   using Flags = OperatedLog::Flags;
   using Hosts = std::set<int>;
+
+  inline static const Flags kFounded = {.quorum = 0};
 
   bool OneIn(uint64_t n) { return choices_.Below(n) == n - 1; }
   int AnyOf(int hosts) { return static_cast<int>(choices_.Below(hosts)); }
@@ -131,6 +149,17 @@ class FallibleOperator {
     if (OneIn(2)) Check();
     copies.insert(from);
     return copies;
+  }
+
+  // After a move, the old server may boot again. A copy may be of any age.
+  void MoveOrClone(int from) {
+    const int to = 1 - from;
+    const bool moves = OneIn(2);
+    if (moves) log_.Stop(from);
+    log_.Clone(from, to);
+    Pause();
+    StartMistaken(to, kFounded);
+    if (OneIn(2)) StartMistaken(from, kFounded);
   }
 
   Hosts Revert() {
@@ -226,7 +255,7 @@ class FallibleOperator {
                          });
     };
     if (std::ranges::none_of(log_.Writers(), has_all))
-      world_.Fail("a sound majority has lost its leader, or a write");
+      log_.Fail("a sound majority has lost its leader, or a write");
   }
 
   void Check() {
@@ -239,7 +268,7 @@ class FallibleOperator {
       for (const log::LogStatus::Peer& peer : status.peers) {
         if (peer.state == "learner" && voters.contains(peer.id) &&
             peer.declared_quorum > quorum)
-          world_.Fail("a member that was dropped passes for a learner");
+          log_.Fail("a member that was dropped passes for a learner");
       }
     }
   }
@@ -282,7 +311,13 @@ class FallibleOperator {
 }  // namespace
 
 void MakeMistakes(World& world, io::Random& choices, uint64_t mistakes) {
-  FallibleOperator(world, choices).Run(mistakes);
+  MakeMistakes(world, choices, mistakes, {});
+}
+
+void MakeMistakes(World& world, io::Random& choices, uint64_t mistakes,
+                  const MistakeOptions& options) {
+  FallibleOperator user(world, choices, options);
+  options.is_founded ? user.RunFounded(mistakes) : user.Run(mistakes);
 }
 
 }  // namespace quorate::sim

@@ -21,6 +21,17 @@ namespace quorate::sim {
 // `choices` makes all of the operator's decisions.
 void MakeMistakes(World& world, io::Random& choices, uint64_t mistakes);
 
+// Further settings of production.
+struct MistakeOptions {
+  bool truncates = false;
+  // The log is that of one host from `mesos init`, which declares no quorum.
+  // The operator moves, clones and reverts that host.
+  bool is_founded = false;
+  bool host_decides = false;  // See OperatedLog::LetHostsDecide.
+};
+void MakeMistakes(World& world, io::Random& choices, uint64_t mistakes,
+                  const MistakeOptions& options);
+
 }  // namespace quorate::sim
 
 #endif  // QUORATE_SIM_SWARM_LOG_MISTAKES_H_

@@ -9,7 +9,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "core/log/paxos/messages.h"
 #include "core/log/tool/offline.h"
 #include "core/wire/port.h"
@@ -50,15 +53,42 @@ class OperatedLog::Replica final : public Program,
     node.SetPeers(peers);
   }
 
+  // A snapshot lists the writes below the position to which it truncates.
+  void SnapshotAndTruncate() {
+    const uint64_t end = node.progress().learned_upto;
+    if (node.progress().state != log::LogStatus::State::kLeading ||
+        end < truncated_at_ + kPositionsPerSnapshot)
+      return;
+    truncated_at_ = end;
+    node.Append(absl::StrCat(kSnapshot, absl::StrJoin(payloads, " ")),
+                [this, end](const auto& at) {
+                  if (at.ok()) node.Truncate(end, [](const auto&) {});
+                });
+  }
+
   std::vector<uint64_t> payloads;
   log::LogNode node;
 
  private:
-  void OnCommitted(uint64_t, absl::string_view payload) override {
-    CHECK(absl::SimpleAtoi(payload, &payloads.emplace_back()));
+  static constexpr absl::string_view kSnapshot = "snapshot ";
+  static constexpr uint64_t kPositionsPerSnapshot = 60;
+
+  // Each history commits its payloads in rising order.
+  void OnCommitted(uint64_t, absl::string_view text) override {
+    absl::ConsumePrefix(&text, kSnapshot);
+    for (const absl::string_view word :
+         absl::StrSplit(text, ' ', absl::SkipEmpty())) {
+      uint64_t payload = 0;
+      CHECK(absl::SimpleAtoi(word, &payload));
+      const auto place = std::ranges::lower_bound(payloads, payload);
+      if (place == payloads.end() || *place != payload)
+        payloads.insert(place, payload);
+    }
   }
+  void OnBase(uint64_t) override { payloads.clear(); }
   void OnLostLeadership(const absl::Status&) override {}
 
+  uint64_t truncated_at_ = 0;
   std::unique_ptr<wire::Port> port_;
 };
 
@@ -91,6 +121,7 @@ void OperatedLog::WriteEverywhere() {
     if (!up(i) || sites_[i].is_neglected) continue;
     log::LogNode& node = replica(i)->node;
     sites_[i].process->Run([this, i, &node, payload = next_payload_++] {
+      if (truncates_) replica(i)->SnapshotAndTruncate();
       const auto request = node.BeginUserRequest("a write");
       node.Append(absl::StrCat(payload), [=, this, &node](const auto& at) {
         if (!at.ok()) return;
@@ -121,33 +152,53 @@ void OperatedLog::Start(int i, Flags flags) {
   Stop(i);
   Site& site = sites_[i];
   world_.Note(site.host->name(), "starts with --quorum", flags.quorum);
+  Tell(i, absl::StrCat("starts with --quorum=", flags.quorum,
+                       " --peers=", absl::StrJoin(flags.peers, ",")));
   log::LogOptions options;
   options.directory = kDirectory;
   options.quorum = flags.quorum;
   options.address = address(i);
   options.builtin_election = true;
   if (!site.judges_by_length)
-    options.rivalry = log::LogOptions::Rivalry::kByUse;
+    options.rivalry = hosts_decide_ ? log::LogOptions::Rivalry::kAsHostDecides
+                                    : log::LogOptions::Rivalry::kByUse;
+  options.appends_on_full_disk = !site.judges_by_length;
   options.segment_bytes = kOperatedSegmentBytes;
   options.reserve_bytes = kOperatedReserveBytes;
   std::vector<io::Endpoint> peers;
   for (const int peer : flags.peers) peers.push_back(address(peer));
   site.flags = std::move(flags);
-  site.process = &site.host->Start("replica", [=](io::Environment& process) {
-    return std::make_unique<Replica>(process, options, peers);
-  });
+  site.process =
+      &site.host->Start(site.host->name(), [=](io::Environment& process) {
+        return std::make_unique<Replica>(process, options, peers);
+      });
   site.process->on_ended = [this, i](const Process::Ended& ended) {
     if (!ended.killed)
-      world_.Fail(absl::StrCat("replica", i, " exits: ", ended.message));
+      Fail(absl::StrCat("replica", i, " exits: ", ended.message));
   };
 }
 
+void OperatedLog::Tell(int i, const std::string& step) {
+  const std::string text = absl::StrCat("replica", i, " ", step);
+  OpenSpan(world_, "user").Begin(text);
+  absl::StrAppendFormat(&steps_, "%12.6f  %s\n",
+                        std::chrono::duration<double>(world_.elapsed()).count(),
+                        text);
+}
+
+void OperatedLog::Fail(const std::string& cause) {
+  if (!world_.failure()) world_.Fail(absl::StrCat(cause, "\n", Describe()));
+}
+
 void OperatedLog::Stop(int i) {
-  if (up(i)) sites_[i].process->Kill();
+  if (!up(i)) return;
+  Tell(i, "is stopped");
+  sites_[i].process->Kill();
 }
 
 void OperatedLog::Wipe(int i) {
   Stop(i);
+  Tell(i, "gets an empty disk");
   sites_[i].host->files().Replace(FileSystem().root());
   world_.Took(Fault::kDiskWiped, sites_[i].host->name());
 }
@@ -157,13 +208,24 @@ FileSystem::NodePtr OperatedLog::Snapshot(int i) {
 }
 
 void OperatedLog::Revert(int i, const FileSystem::NodePtr& snapshot) {
+  ReplaceDisk(i, snapshot);
+  Tell(i, "is reverted to a snapshot");
+}
+
+void OperatedLog::Clone(int from, int to) {
+  ReplaceDisk(to, Snapshot(from));
+  Tell(to, absl::StrCat("gets a copy of the disk of replica", from));
+}
+
+void OperatedLog::ReplaceDisk(int i, const FileSystem::NodePtr& contents) {
   Stop(i);
-  sites_[i].host->files().Replace(FileSystem::Copy(*snapshot));
+  sites_[i].host->files().Replace(FileSystem::Copy(*contents));
   world_.Took(Fault::kDiskRolledBack, sites_[i].host->name());
 }
 
 bool OperatedLog::Force(int i) {
   Stop(i);
+  Tell(i, "is forced");
   ProcessDisk disk = ToolDisk(*sites_[i].host);
   world_.Took(Fault::kForced, sites_[i].host->name());
   return log_tool::Force(disk, kDirectory).ok();
@@ -179,7 +241,8 @@ FileSystem::NodePtr OperatedLog::BackUp(int i) {
 }
 
 bool OperatedLog::Restore(int i, const FileSystem::NodePtr& backup) {
-  Revert(i, backup);
+  ReplaceDisk(i, backup);
+  Tell(i, "is restored from a backup");
   Host& host = *sites_[i].host;
   ProcessDisk disk = ToolDisk(host);
   CHECK(disk.RemoveTree(kDirectory).ok());
@@ -195,6 +258,7 @@ bool OperatedLog::Restore(int i, const FileSystem::NodePtr& backup) {
 }
 
 void OperatedLog::Isolate(int i) {
+  Tell(i, "is cut off until the next check");
   for (int other = 0; other < kHosts; ++other) {
     if (other == i) continue;
     network_.Cut(address(i).ip, address(other).ip);
@@ -234,13 +298,15 @@ bool OperatedLog::MayBothWrite(int i, int j) const {
   };
   if (status(i).cluster_id != status(j).cluster_id)
     return !lacks(i, j) && !lacks(j, i);
-  return !flags(i).peers.contains(j) && !flags(j).peers.contains(i);
+  // Without a declared quorum, a copy looks for its original.
+  return flags(i).quorum > 0 && !flags(i).peers.contains(j) &&
+         !flags(j).peers.contains(i);
 }
 
 void OperatedLog::CheckStatus(int i, bool writes) {
   const log::LogStatus own = status(i);
   const auto require = [&](bool holds, absl::string_view otherwise) {
-    if (!holds) world_.Fail(absl::StrCat("replica", i, " ", otherwise));
+    if (!holds) Fail(absl::StrCat("replica", i, " ", otherwise));
   };
   const bool leads = own.state == log::LogStatus::State::kLeading;
   require(!leads || own.voting, "leads without a vote");
@@ -271,7 +337,7 @@ void OperatedLog::Check() {
   for (int i = 0; i < kHosts && !world_.failure(); ++i) {
     for (const int j : writers) {
       if (j <= i || !writers.contains(i) || MayBothWrite(i, j)) continue;
-      world_.Fail(absl::StrCat(
+      Fail(absl::StrCat(
           "replica", i, " and replica", j, " both accept writes, as ",
           status(i).cluster_id != status(j).cluster_id ? "two clusters"
           : status(i).member_id == status(j).member_id
@@ -279,6 +345,27 @@ void OperatedLog::Check() {
               : "two histories of one cluster"));
     }
     if (up(i)) CheckStatus(i, writers.contains(i));
+  }
+  CheckLastingCuts();
+}
+
+// A replica that has run alone, and waits since it has seen its cluster, must
+// not take the silence of that cluster for its end.
+void OperatedLog::CheckLastingCuts() {
+  for (const int leader : Writers()) {
+    for (int i = 0; i < kHosts && !world_.failure(); ++i) {
+      if (!up(i) || status(leader).members.size() == 1 ||
+          status(i).cluster_id == status(leader).cluster_id ||
+          MayBothWrite(i, leader))
+        continue;
+      Isolate(i);
+      world_.RunFor(kSettlingTime);
+      if (Writers().contains(i))
+        Fail(absl::StrCat("replica", i,
+                          " leads beside its cluster once it is cut off"));
+      network_.ClearAllFaults();
+      world_.RunFor(kSettlingTime);
+    }
   }
 }
 
@@ -295,7 +382,7 @@ std::string OperatedLog::Describe() const {
                     ", ", view.members.size(), " members: ", view.explanation,
                     "\n");
   }
-  return text;
+  return absl::StrCat(text, "The operator's steps:\n", steps_);
 }
 
 }  // namespace quorate::sim

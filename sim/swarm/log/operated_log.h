@@ -34,7 +34,7 @@ class OperatedLog {
 
   // The defaults are those of a master without flags.
   struct Flags {
-    int quorum = 1;
+    int quorum = 1;  // 0 on a host from `mesos init`.
     std::set<int> peers = {};
     friend bool operator==(const Flags&, const Flags&) = default;
   };
@@ -65,7 +65,7 @@ class OperatedLog {
 
   // The disk of a host, which may run.
   FileSystem::NodePtr Snapshot(int i);
-  void Clone(int from, int to) { Revert(to, Snapshot(from)); }
+  void Clone(int from, int to);
   void Isolate(int i);
   // The client stops writing to that host.
   void Neglect(int i) { sites_[i].is_neglected = true; }
@@ -73,6 +73,14 @@ class OperatedLog {
   // From its next start, that host judges its rivals as release 3.3 does.
   void JudgeByLength(int i) { sites_[i].judges_by_length = true; }
 
+  // From their next starts, the replicas leave disputes to their hosts, as
+  // those of Marathon and Chronos do.
+  void LetHostsDecide() { hosts_decide_ = true; }
+  // From now on, leaders write snapshots and truncate, as masters do.
+  void BeginTruncations() { truncates_ = true; }
+
+  // Fails the run, and reports the replicas and the operator's steps.
+  void Fail(const std::string& cause);
   // Heals the network, lets the replicas settle, and fails the run if two
   // histories take writes, a replica mixes two, or a status is untrue.
   void Check();
@@ -97,9 +105,13 @@ class OperatedLog {
     bool judges_by_length = false;
   };
 
+  void ReplaceDisk(int i, const FileSystem::NodePtr& contents);
   Replica* replica(int i) const;
   io::Endpoint address(int i) const;
+  // Records a step of the operator.
+  void Tell(int i, const std::string& step);
   void WriteEverywhere();
+  void CheckLastingCuts();
   bool MayBothWrite(int i, int j) const;
   void CheckStatus(int i, bool writes);
   std::string Describe() const;
@@ -107,6 +119,9 @@ class OperatedLog {
   World& world_;
   const std::unique_ptr<io::Random> random_;
   Network network_;
+  bool hosts_decide_ = false;
+  bool truncates_ = false;
+  std::string steps_;
   uint64_t next_payload_ = 0;
   uint64_t next_write_event_ = 0;
   std::vector<Write> writes_;
