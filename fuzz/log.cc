@@ -1,70 +1,152 @@
-// The input drives the state machines of a few log replicas: reordered, lost
-// and duplicated messages, elections, appends, membership changes, and slow,
-// forgetful or damaged disks. No two replicas may learn different entries at
-// one position.
+// The input drives whole replicas of the log through faults; see
+// replica/steps.h. Besides libFuzzer's flags, the program takes:
+//
+//   --report=DIRECTORY  reports as in replica/report.h
+//   --verbose           also shows libFuzzer's output
+//   --replay=FILE       prints the transcript of one input
+//   --mutation=NAME     enables a planted bug
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
 #include <string>
+#include <vector>
 
+#include "absl/base/config.h"
 #include "absl/strings/str_cat.h"
-#include "core/log/testing/transcript.h"
+#include "absl/strings/strip.h"
+#include "core/base/enable_mutation.h"
+#include "fuzz/pieces.h"
+#include "fuzz/replica/report.h"
+#include "fuzz/replica/steps.h"
+#include "io/random.h"
+#include "scenarios/tools/mutations.h"
 
 namespace quorate::fuzz {
 namespace {
 
-using log::MemberId;
-using log::testing::Transcript;
+Counts unshown_counts;
+Counts* counts = &unshown_counts;
 
-constexpr size_t kMaxSteps = 300;
-
-// Returns the step that two input bytes select, or "" if it is not possible
-// now.
-std::string Step(const Transcript& replicas, uint8_t kind, uint8_t choice,
-                 size_t step) {
-  const auto routes = replicas.routes();
-  const auto& members = replicas.members();
-  const MemberId& at = members[choice % members.size()];
-  if (kind < 150) {
-    if (routes.empty()) return "";
-    const auto& [from, to] = routes[choice % routes.size()];
-    const std::string route = absl::StrCat(from, ">", to);
-    if (kind < 10) return absl::StrCat("drop ", route);
-    return kind < 20 ? absl::StrCat(route, " again") : route;
-  }
-  if (kind < 175) {
-    if (!replicas.CanAppend(at)) return "";
-    if (kind < 170) return absl::StrCat(at, " appends v", step);
-    const char* const sets[] = {"ABC", "AB", "ABD", "BCD", "ABCD"};
-    return absl::StrCat(at, " makes ", sets[choice / 8 % 5]);
-  }
-  if (kind < 190) return absl::StrCat(at, " elects ", replicas.NextRound(at));
-  if (kind < 200) return absl::StrCat(at, " waits");
-  if (kind < 220) return absl::StrCat(at, " syncs");
-  if (kind < 235) return absl::StrCat(at, " retries");
-  if (kind < 240) return absl::StrCat(at, " leaves");
-  if (kind < 250) return absl::StrCat(at, " returns");
-  return absl::StrCat(at, " restarts");
+[[noreturn]] void FailUsage(const std::string& message) {
+  std::fprintf(stderr, "%s\n", message.c_str());
+  std::exit(2);
 }
 
-void Run(const uint8_t* data, size_t size) {
-  Transcript replicas;
-  // D is a learner, until a change makes it a member.
-  replicas.Run("replicas ABC\nreplicas D");
-  for (size_t at = 0; at + 1 < size && at < 2 * kMaxSteps; at += 2) {
-    const std::string step = Step(replicas, data[at], data[at + 1], at);
-    if (step.empty()) continue;
-    const std::string output = replicas.Run(step);
-    CHECK(!replicas.disagreement()) << output;
+std::string DrawSteps(io::Random& random, size_t steps) {
+  std::string bytes(steps * kStepBytes, '\0');
+  for (char& byte : bytes) byte = static_cast<char>(random.Next());
+  return bytes;
+}
+
+// Changes one field, or inserts, repeats or removes whole steps. A state that
+// is worth exploring is the end of a prefix, so some mutations replace the
+// rest.
+void MutateSteps(std::string& input, io::Random& random) {
+  const size_t at = kStepBytes * (1 + random.Below(input.size() / kStepBytes));
+  const size_t steps = 1 + random.Below(4);
+  switch (random.Below(8)) {
+    case 0:
+    case 1:
+      input[random.Below(input.size())] = static_cast<char>(random.Next());
+      return;
+    case 2:
+    case 3:
+      input.insert(at, DrawSteps(random, steps));
+      return;
+    case 4:
+      input.insert(kStepBytes * (1 + random.Below(input.size() / kStepBytes)),
+                   input.substr(at, steps * kStepBytes));
+      return;
+    case 5:
+      input.erase(at, steps * kStepBytes);
+      return;
+    default:
+      input.replace(at, input.size(), DrawSteps(random, random.Below(40)));
   }
+}
+
+// Returns the arguments for libFuzzer.
+std::vector<std::string> TakeOwnFlags(int argc, char** argv) {
+  std::vector<std::string> rest;
+  ReportOptions options;
+  std::string replayed;
+  for (int i = 0; i < argc; ++i) {
+    absl::string_view argument = argv[i];
+    if (const auto name = scenarios::ParseMutationFlag(argument)) {
+      const scenarios::Mutation* mutation = scenarios::FindMutation(*name);
+      if (mutation == nullptr)
+        FailUsage(absl::StrCat("no mutation is called '", *name,
+                               "'; './dev sim --mutations' lists them"));
+      EnableMutation(mutation->bug);
+      options.replay_flags = absl::StrCat(" --mutation=\"", *name, "\"");
+    } else if (absl::ConsumePrefix(&argument, "--report=")) {
+      options.directory = std::string(argument);
+    } else if (absl::ConsumePrefix(&argument, "--replay=")) {
+      replayed = std::string(argument);
+    } else if (argument == "--verbose") {
+      options.verbose = true;
+    } else if (absl::StartsWith(argument, "--")) {
+      FailUsage(absl::StrCat("unknown flag ", argument,
+                             "; use --seconds, --verbose, --replay, "
+                             "--mutation, or a flag of libFuzzer"));
+    } else {
+      rest.emplace_back(argument);
+    }
+  }
+#ifdef ABSL_HAVE_ADDRESS_SANITIZER
+  options.replay_flags += " --sanitize";
+#endif
+  if (!replayed.empty()) std::exit(Replay(replayed));
+  // The user's flags come later, and override these.
+  rest.insert(rest.begin() + 1,
+              {absl::StrCat("-max_len=", kMaxSteps * kStepBytes),
+               "-mutate_depth=1", "-use_counters=0", "-timeout=20"});
+  if (options.directory.empty()) return rest;
+  rest.push_back("-exact_artifact_path=" + FailurePath(options));
+  counts = &ForkAndReport(options);
+  return rest;
 }
 
 }  // namespace
 }  // namespace quorate::fuzz
 
+extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
+  FLAGS_minloglevel = google::GLOG_FATAL;
+  // Without TZ, every log line looks up the time zone, even a discarded one.
+  setenv("TZ", "UTC0", 1);
+  static auto& arguments =
+      *new std::vector<std::string>(quorate::fuzz::TakeOwnFlags(*argc, *argv));
+  static auto& pointers = *new std::vector<char*>;
+  for (std::string& each : arguments) pointers.push_back(each.data());
+  *argc = static_cast<int>(pointers.size());
+  pointers.push_back(nullptr);
+  *argv = pointers.data();
+  return 0;
+}
+
+extern "C" size_t LLVMFuzzerCustomMutator(uint8_t* data, size_t size,
+                                          size_t max_size, unsigned seed) {
+  using namespace quorate::fuzz;
+  quorate::io::SeededRandom random(seed);
+  std::string input(ToView(data, size - size % kStepBytes));
+  if (input.empty() || random.Below(16) == 0) input = DrawSteps(random, 40);
+  for (uint64_t n = 1 + random.Below(3); n > 0; --n) MutateSteps(input, random);
+  input.resize(std::min(input.size(), max_size));
+  std::ranges::copy(input, data);
+  return input.size();
+}
+
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  quorate::fuzz::Run(data, size);
+  using namespace quorate::fuzz;
+  FLAGS_minloglevel = google::GLOG_FATAL;
+  const auto failure =
+      RunSteps(ToView(data, size), *counts, /*narrates=*/false);
+  CHECK(!failure) << *failure;
   return 0;
 }

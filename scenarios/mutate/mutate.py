@@ -4,6 +4,7 @@ docs/internals/simulator.md describes the method.
 """
 
 import argparse
+import concurrent.futures
 import fcntl
 import hashlib
 import json
@@ -15,6 +16,7 @@ import time
 from scenarios.mutate import reach, report
 from scenarios.mutate.added_lines import added_lines, commit_hash, is_on
 from scenarios.mutate.draw import draw, draw_uniformly, number_all, relocate
+from scenarios.mutate.fuzz_trial import fuzz_mutant
 from scenarios.mutate.mutant import Error, Mutant
 from scenarios.mutate.options import parse_options
 from scenarios.mutate.saved_draw import SavedDraw, read_draw, write_json
@@ -26,6 +28,7 @@ from scenarios.mutate.trial import Fate, try_mutant
 
 _WORK = pathlib.Path(".cache/mutate")
 _PROGRAM = _WORK / "sim"
+_FUZZER = _WORK / "fuzz_log"
 # Each draw has a range of the swarms' seeds to itself.
 _SEEDS_PER_DRAW = 1_000_000
 
@@ -123,8 +126,11 @@ def _build(options: argparse.Namespace) -> list[Mutant]:
         mutants = write(tree, options)
         if not mutants:
             raise Error("the draw has no such mutant left; make a new draw")
-        _say("Building the simulator with the mutants")
-        tree.build_simulator(_PROGRAM)
+        _say("Building the mutants")
+        if options.fuzz:
+            tree.build_fuzzer(_FUZZER)
+        else:
+            tree.build_simulator(_PROGRAM)
     return mutants
 
 
@@ -163,6 +169,30 @@ def _measure(mutants: list[Mutant], options: argparse.Namespace) -> bool:
     return len(caught) == len(mutants)
 
 
+def _measure_fuzzer(mutants: list[Mutant], options: argparse.Namespace) -> bool:
+    """Like _measure, for the log's fuzz target."""
+    _say(f"Fuzzing each mutant for up to {options.budget} seconds")
+    results: report.Results = []
+    with concurrent.futures.ThreadPoolExecutor(options.jobs) as threads:
+        verdicts = threads.map(
+            lambda number: fuzz_mutant(_FUZZER, number, options.seed,
+                                       options.budget),
+            [0, *(mutant.number for mutant in mutants)])
+        if (plain := next(verdicts)).fate == Fate.CAUGHT:
+            threads.shutdown(cancel_futures=True)
+            raise Error(f"the fuzzer fails without a mutant ({plain.cause}); "
+                        "run ./dev fuzz log")
+        for result in zip(mutants, verdicts):
+            results.append(result)
+            print(report.describe_fuzzed(*result), flush=True)
+    caught = [m.number for m, verdict in results if verdict.fate == Fate.CAUGHT]
+    if not options.again:
+        _save(mutants, caught, options)
+    print(f"\n{report.score_table(results)}")
+    print(f"To watch a mutant: QUORATE_MUTANT=N {_FUZZER} --report={_WORK}")
+    return len(caught) == len(mutants)
+
+
 def _report_reach(options: argparse.Namespace) -> None:
     waivers = reach.parse_waivers(reach.WAIVERS.read_text(encoding="utf-8"),
                                   options.directories)
@@ -196,7 +226,8 @@ def main(arguments: list[str]) -> int:
         if options.reach:
             _report_reach(options)
             return 0
-        all_caught = _measure(_build(options), options)
+        measure = _measure_fuzzer if options.fuzz else _measure
+        all_caught = measure(_build(options), options)
     return 1 if options.again and not all_caught else 0
 
 

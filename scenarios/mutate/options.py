@@ -40,6 +40,8 @@ def _parser() -> argparse.ArgumentParser:
         help="CPU time for the pass without mutants (default: 600)")
     add("--scenario", default="Swarm.", metavar="NAMES",
         help="the swarms to run, as for ./dev sim (default: all)")
+    add("--fuzz", action="store_true",
+        help="runs the log's fuzz target instead of the swarms")
     add("--commit", help="copies this commit instead of the working tree")
     add("--since", metavar="COMMIT",
         help="draws uniformly from the lines added since this commit")
@@ -69,6 +71,8 @@ def parse_options(arguments: list[str]) -> argparse.Namespace:
                      "and no directories, --mutants or --since")
     if options.reach and (not options.since or options.mutants):
         parser.error("--reach needs --since, and takes no --mutants")
+    if options.reach and options.fuzz:
+        parser.error("--reach measures the swarms, and takes no --fuzz")
     if options.runs and not options.reach:
         parser.error("--runs needs --reach")
     options.runs = options.runs or 300

@@ -25,10 +25,20 @@ def _detail(verdict: Verdict) -> str:
             f" of {verdict.runs} runs, in {verdict.cpu_seconds:.1f} s")
 
 
-def describe(mutant: Mutant, verdict: Verdict) -> str:
+def _heading(mutant: Mutant) -> str:
     site = mutant.site
     return (f"{mutant.number:4} {site.file}:{site.line} {site.function} "
-            f"{site.change()}\n     {_detail(verdict)}")
+            f"{site.change()}")
+
+
+def describe(mutant: Mutant, verdict: Verdict) -> str:
+    return f"{_heading(mutant)}\n     {_detail(verdict)}"
+
+
+def describe_fuzzed(mutant: Mutant, verdict: Verdict) -> str:
+    cause = f": {verdict.cause[:160]}" if verdict.cause else ""
+    return (f"{_heading(mutant)}\n     {verdict.fate.value} in {verdict.runs} "
+            f"inputs and {verdict.cpu_seconds:.1f} s{cause}")
 
 
 def describe_survey(runs: list[Run]) -> str:

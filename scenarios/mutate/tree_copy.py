@@ -16,6 +16,7 @@ from typing import Iterator
 from scenarios.mutate.mutant import Error
 
 _PROGRAM = "scenarios/mutate:sim"
+_FUZZER = "scenarios/mutate:fuzz_log"
 # ./dev writes this file, and the keys of the cache depend on it.
 _LOCAL_SETTINGS = ".bazelrc.local"
 _LINE_MARKER = re.compile(r'^#line 1 "(.*)"$', re.MULTILINE)
@@ -121,7 +122,14 @@ class TreeCopy:
         return units
 
     def build_simulator(self, destination: pathlib.Path) -> None:
-        self._bazel(*self._build, "//" + _PROGRAM)
+        self._build_program(_PROGRAM, destination)
+
+    def build_fuzzer(self, destination: pathlib.Path) -> None:
+        self._build_program(_FUZZER, destination, "--config=fuzz-log")
+
+    def _build_program(self, label: str, destination: pathlib.Path,
+                       *flags: str) -> None:
+        self._bazel(*self._build, *flags, "//" + label)
         destination.unlink(missing_ok=True)
-        shutil.copy(self.root / "bazel-bin" / _PROGRAM.replace(":", "/"),
+        shutil.copy(self.root / "bazel-bin" / label.replace(":", "/"),
                     destination)

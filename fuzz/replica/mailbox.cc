@@ -1,0 +1,198 @@
+#include "fuzz/replica/mailbox.h"
+
+#include <glog/logging.h>
+
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/log/paxos/log.pb.h"
+
+namespace quorate::fuzz {
+namespace {
+
+constexpr io::Duration kLatency = std::chrono::microseconds(100);
+// The middle ones are lost, because the oldest and the newest do most harm.
+constexpr size_t kMaxHeld = 200;
+constexpr size_t kMaxRecent = 32;
+
+log::LogMessage Parse(const std::string& payload) {
+  log::LogMessage message;
+  CHECK(message.ParseFromString(payload));
+  return message;
+}
+
+bool Selects(Mailbox::Kinds kinds, const std::string& payload) {
+  if (kinds == 0 || kinds == Mailbox::kAllKinds) return kinds != 0;
+  return (kinds >> Parse(payload).kind_case() & 1) != 0;
+}
+
+}  // namespace
+
+// One replica's end of its link to another.
+class Mailbox::End final : public wire::Link {
+ public:
+  End(Mailbox& mailbox, int from, int to)
+      : mailbox_(&mailbox),
+        from_(from),
+        to_(to),
+        peer_(mailbox.log_.node(to)->MyHandshake()) {}
+  ~End() override { Detach(); }
+
+  void Detach() {
+    if (mailbox_ != nullptr) mailbox_->pairs_[from_][to_].end = nullptr;
+    mailbox_ = nullptr;
+  }
+  Listener& listener() { return *listener_; }
+
+  void Start(Listener* listener) override { listener_ = listener; }
+  bool Send(absl::string_view payload) override {
+    if (mailbox_ == nullptr) return false;
+    mailbox_->Post({from_, to_, mailbox_->pairs_[from_][to_].recipient,
+                    std::string(payload)});
+    return true;
+  }
+  const wire::Handshake& peer() const override { return peer_; }
+  uint32_t version() const override { return wire::kProtocolVersion; }
+  io::Endpoint peer_address() const override { return peer_.address; }
+
+ private:
+  Mailbox* mailbox_;  // Null once the link is closed.
+  const int from_;
+  const int to_;
+  const wire::Handshake peer_;
+  Listener* listener_ = nullptr;
+};
+
+Mailbox::Mailbox(sim::World& world, sim::LogCluster& log)
+    : world_(world), log_(log) {
+  world.AfterEachEvent([this] { LinkNewProcesses(); });
+}
+
+Mailbox::~Mailbox() {
+  world_.EndScenario();
+  for (auto& row : pairs_) {
+    for (Pair& pair : row) {
+      if (pair.end != nullptr) pair.end->Detach();
+    }
+  }
+}
+
+void Mailbox::LinkNewProcesses() {
+  for (int i = 0; i < log_.size(); ++i) {
+    if (linked_[i] == &log_.process(i) || log_.progress(i).member_id.empty())
+      continue;
+    linked_[i] = &log_.process(i);
+    for (int other = 0; other < log_.size(); ++other) {
+      if (other == i || linked_[other] != &log_.process(other)) continue;
+      Link(i, other);
+      Link(other, i);
+    }
+  }
+}
+
+void Mailbox::Link(int from, int to) {
+  if (!log_.up(from) || !log_.up(to)) return;
+  log_.process(from).Run([&] {
+    Pair& pair = pairs_[from][to];
+    if (End* const old = pair.end) {
+      old->Detach();
+      old->listener().OnClosed(absl::UnavailableError("the peer has ended"));
+    }
+    auto end = std::make_unique<End>(*this, from, to);
+    pair.end = end.get();
+    pair.recipient = &log_.process(to);
+    log_.node(from)->Accept(std::move(end));
+  });
+}
+
+void Mailbox::Post(Message message) {
+  world_.After(kLatency, "message",
+               [this, message = std::move(message)]() mutable {
+                 Route(std::move(message));
+               });
+}
+
+void Mailbox::Route(Message message) {
+  const Rule& rule = pairs_[message.from][message.to].rule;
+  if (Selects(rule.lost, message.payload)) return;
+  if (Selects(rule.held, message.payload)) {
+    if (held_.size() == kMaxHeld) TakeHeld(kMaxHeld / 2);
+    return held_.push_back(std::move(message));
+  }
+  Deliver(message);
+  if (recent_.size() == kMaxRecent) recent_.pop_back();
+  recent_.push_front(std::move(message));
+}
+
+void Mailbox::Deliver(const Message& message) {
+  End* const end = pairs_[message.to][message.from].end;
+  if (end == nullptr || message.recipient != &log_.process(message.to)) return;
+  ++delivered_;
+  log_.process(message.to).Run([&] {
+    end->listener().OnMessage(message.payload);
+  });
+}
+
+void Mailbox::SetRule(int from, int to, Rule rule) {
+  pairs_[from][to].rule = rule;
+  for (Message& message : std::exchange(held_, {})) {
+    if (message.from == from && message.to == to) {
+      Post(std::move(message));
+    } else {
+      held_.push_back(std::move(message));
+    }
+  }
+}
+
+Mailbox::Message Mailbox::TakeHeld(size_t choice) {
+  const auto chosen =
+      held_.begin() + static_cast<ptrdiff_t>(choice % held_.size());
+  Message message = std::move(*chosen);
+  held_.erase(chosen);
+  return message;
+}
+
+std::string Mailbox::DeliverHeld(size_t choice) {
+  if (held_.empty()) return "";
+  const Message message = TakeHeld(choice);
+  Deliver(message);
+  return Describe(message);
+}
+
+std::string Mailbox::DropHeld(size_t choice) {
+  return held_.empty() ? "" : Describe(TakeHeld(choice));
+}
+
+std::string Mailbox::Duplicate(size_t choice) {
+  if (recent_.empty()) return "";
+  const Message message = recent_[choice % recent_.size()];
+  Deliver(message);
+  return Describe(message);
+}
+
+std::string Mailbox::Describe(const Message& message) {
+  const int kind = Parse(message.payload).kind_case();
+  return absl::StrCat(
+      log::LogMessage::descriptor()->FindFieldByNumber(kind)->name(),
+      " from replica", message.from, " to replica", message.to);
+}
+
+std::string Mailbox::DescribeRules() const {
+  std::string text;
+  for (int from = 0; from < log_.size(); ++from) {
+    std::string unreached;
+    for (int to = 0; to < log_.size(); ++to) {
+      const Rule& rule = pairs_[from][to].rule;
+      if (to != from && (rule.held | rule.lost) != 0)
+        absl::StrAppend(&unreached, ", replica", to);
+    }
+    if (unreached.empty()) continue;
+    absl::StrAppend(&text, "  cut: from replica", from, " to",
+                    unreached.substr(1), "\n");
+  }
+  return text;
+}
+
+}  // namespace quorate::fuzz
