@@ -95,7 +95,8 @@ def scenario_suite(
 
     Args:
       name: the library; list it in scenarios/BUILD.bazel.
-      srcs: the files with the scenarios.
+      srcs: the suite's files. Each *_scenarios.cc of the package belongs to it
+        without being listed.
       deps: as for cc_library.
       seeds: the seeds per scenario in `./dev test --full`. Plain `./dev test`
         runs the last of them.
@@ -107,7 +108,7 @@ def scenario_suite(
     """
     cc_library(
         name = name,
-        srcs = srcs,
+        srcs = srcs + native.glob(["*_scenarios.cc"], exclude = srcs),
         precompiled = precompiled,
         deps = deps,
         alwayslink = True,

@@ -70,7 +70,8 @@ SCENARIO(Failover, AResubscribedFrameworkGetsItsUpdates) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// Leaders die one after another, each restarted by its supervisor.
+// Leaders die one after another. A killed one is restarted by its supervisor,
+// and one without power returns only after another has taken over.
 SCENARIO(Failover, EveryMasterMayDieInTurn) {
   Cluster c(
       world,
@@ -86,9 +87,10 @@ SCENARIO(Failover, EveryMasterMayDieInTurn) {
     if (random->Below(2) == 0) {
       old.Kill();
     } else {
-      old.LosePower();
+      old.PowerOff();
     }
     c.AwaitRegistered(90s);
+    old.Restart();
   }
   c.AwaitTask("long", "TASK_FINISHED", 240s);
   EXPECT_NOW(Undisturbed(c.framework().States("long")));

@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/json/copy.h"
 #include "core/json/value.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
@@ -112,6 +113,34 @@ SCENARIO(Quorum, TheLeaderNamesAMisconfiguredMaster) {
   EXPECT_NOW(quorum.Becomes(leader, "200 degraded", 30s));
   EXPECT_NOW(quorum.Mentions("misconfigured", *wrong));
   EXPECT_NOW(leader.leads());
+}
+
+// Three masters are restarted for five, but the leader cannot reach one of
+// them. The log waits for that one, and the report says so.
+SCENARIO(Quorum, ASilentMemberDelaysGrowth) {
+  Cluster c(world,
+            {.masters = 3, .spares = 2, .agents = 0, .builtin_election = true});
+  c.AwaitLeader(60s);
+  for (MasterNode* master : c.masters()) {
+    master->ChangeFlags([](master::MasterOptions& flags) { flags.quorum = 3; });
+    master->Kill();
+    master->Restart();
+  }
+  MasterNode& leader = c.AwaitLeader(60s);
+  MasterNode& silent = *c.masters()[&leader == c.masters()[0] ? 1 : 0];
+  c.CutOneWay({leader}, {silent});
+  c.AddMaster(3);
+  c.AddMaster(3);
+  world.RunFor(60s);
+  EXPECT_NOW(c.Members().size() == 3);
+  Quorum quorum(world, c);
+  EXPECT_NOW(quorum.Becomes(leader, "200 degraded", 10s));
+  const std::string report = json::ToText(quorum.json());
+  EXPECT_NOW(absl::StrContains(report, "grows once the leader hears from " +
+                                           silent.address().ToString()));
+  EXPECT_NOW(!absl::StrContains(report, "restart all"));
+  c.Heal();
+  EXPECT_SOON(c.Members().size() == 5, 60s);
 }
 
 // All masters lose their disks while --log_auto_initialize is on. A new log
