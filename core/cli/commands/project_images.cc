@@ -199,8 +199,9 @@ std::string ProjectImages::Provide(const std::string& repository) {
   if (is_new && !absl::IsUnavailable(image.status()))
     image = Build(repository, fingerprint);
   if (!image.ok())
-    session_.Fail(absl::StrCat("cannot build ", repository, ": ",
-                               image.status().message()));
+    session_.Because(client::CausesOf(image.status()))
+        .Fail(absl::StrCat("cannot build ", repository, ": ",
+                           image.status().message()));
   const std::string digest = image->substr(repository.size());
   if (is_new) new_digests_[repository] = digest;
   if (!uses_masters() && !fingerprint.empty() && !inexact_.contains(repository))

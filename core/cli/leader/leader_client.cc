@@ -20,6 +20,13 @@ absl::Status ErrorOfMaster(const client::Origin& from,
   if (status == 307) return absl::UnavailableError(master + " no longer leads");
   std::string text = Printable(response->body);
   if (text.empty()) text = std::string(http::ReasonPhrase(status));
+  // A master drops its open requests at the end of its term.
+  if (status == 500 && text == "500 Internal Server Error.") {
+    return absl::UnavailableError(
+        master +
+        " gave up the request, as when it loses its leadership; the "
+        "request may have taken effect, so check that before you repeat it");
+  }
   if (status == 404) return absl::NotFoundError(text);
   if (status == 401 || status == 403) {
     text = absl::StrCat(

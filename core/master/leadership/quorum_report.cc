@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/version.h"
 #include "core/json/writer.h"
 #include "core/monitoring/certificate_expiry.h"
@@ -290,10 +291,32 @@ class Reporter {
                 state == "misconfigured") &&
                IsChanging()) {
       problem->remedy = "wait: " + log_.explanation;
+    } else if (const std::string awaited = AwaitedForGrowth();
+               (state == "learner" || state == "misconfigured") &&
+               !awaited.empty()) {
+      problem->remedy =
+          absl::StrCat("the log grows once the leader hears from ", awaited,
+                       "; check both directions of that connection");
     } else {
       return;
     }
     problem->need = Need::kOther;
+  }
+
+  // A silent member may still declare the old size, so it delays a growth that
+  // all other masters declare. Returns "" if none does.
+  std::string AwaitedForGrowth() const {
+    if (!report_.complete || report_.members.size() <= report_.voters)
+      return "";
+    std::vector<std::string> silent;
+    for (const Member& member : report_.members) {
+      if (member.state != "missing" &&
+          static_cast<size_t>(member.declared_quorum) <= report_.quorum)
+        return "";
+      if (member.state == "missing" && member.votes)
+        silent.push_back(NameOf(member));
+    }
+    return absl::StrJoin(silent, " and ");
   }
 
   bool IsChanging() const { return Metric("log/members_changing") > 0; }

@@ -99,9 +99,12 @@ bool ReadOutcomes(Model& m, Project& project) {
   for (const auto& [id, began] : project.deployments) {
     const json::Value outcome = m.Ask(path + id);
     if (outcome.is_null() && !m.checks.is_calm()) return false;
-    if (outcome["state"].AsString("failed") != "failed") continue;
     const std::string rollback(outcome["rollbackId"].AsString());
-    if (rollback.empty() || project.deployments.size() > 1 ||
+    // The undoing of a forced deployment does not resume what that superseded.
+    if (!rollback.empty() && project.deployments.size() > 1)
+      project.halfway = project.changing;
+    if (outcome["state"].AsString("failed") != "failed") continue;
+    if (rollback.empty() ||
         m.Ask(path + rollback)["state"].AsString() != "succeeded" ||
         absl::StrContains(outcome["reason"].AsString(), "stay"))
       project.halfway = project.changing;

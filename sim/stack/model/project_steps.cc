@@ -350,6 +350,13 @@ void RollBack(Model& m, Project& project, const std::string& words,
     change = Predicted({change.line, [target](State& state) { state = target; },
                         Differences(project.state, target)},
                        command);
+    // The restart of a pod is a revision with the same release.
+    for (const auto& [name, service] : rules.services) {
+      if (history.rules.Has(name) && service.exists &&
+          service.revision().definition !=
+              history.rules.services.at(name).revision().definition)
+        change.services.insert(name);
+    }
   } else {
     change.facts |= kMissing;
   }

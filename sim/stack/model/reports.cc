@@ -69,6 +69,20 @@ bool RunsOutdated(Model& m, const Project& project, const std::string& name) {
       });
 }
 
+std::string CompareStatus(Model& m) {
+  const Product& product = m.stack.product;
+  // ZooKeeper lists only the schedulers that run, and no count is declared.
+  const auto is_missed = [&](const Node* each) {
+    return m.stack.faults.IsLost(*each) &&
+           !(product.has_zookeeper() && (each->name().starts_with("marathon") ||
+                                         each->name().starts_with("chronos")));
+  };
+  const Exit status = m.stack.mesos.Run("status");
+  return status.status.ok() && std::ranges::any_of(product.nodes, is_missed)
+             ? "the status misses a lost program:\n" + status.output
+             : "";
+}
+
 std::string CompareProblems(Model& m) {
   const ListedProblems listed = ListProblems(m);
   const auto lists = [&](const std::string& part) {
@@ -120,16 +134,7 @@ std::string CompareProblems(Model& m) {
   if (m.stack.faults.lasting() &&
       m.stack.faults.lasting()->way == Faults::Lasting::kCutFromMasters)
     return "";
-  // ZooKeeper lists only the schedulers that run, and no count is declared.
-  const auto is_missed = [&](const Node* each) {
-    return is_lost(each) &&
-           !(product.has_zookeeper() && (each->name().starts_with("marathon") ||
-                                         each->name().starts_with("chronos")));
-  };
-  const Exit status = m.stack.mesos.Run("status");
-  return status.status.ok() && std::ranges::any_of(product.nodes, is_missed)
-             ? "the status misses a lost program:\n" + status.output
-             : "";
+  return CompareStatus(m);
 }
 
 // Runs the last command of a remedy, if that only gives up a copy.

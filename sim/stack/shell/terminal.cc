@@ -59,6 +59,7 @@ struct Exited {
 void Dispatch(Terminal* terminal, const std::string& name, Session& session) {
   if (name == "backup") return terminal->backups.Run(session);
   const std::map<std::string, void (*)(Session&)> all = {
+      {"agents", commands::ShowAgents},
       {"apps", commands::ShowApps},
       {"names", commands::ListNames},
       {"ps", commands::ShowContainers},

@@ -40,7 +40,9 @@ bool RevisionOutcomes::Works(const Workload& workload) const {
   if (!workload.deployment_id.empty()) return false;
   if (RunsOnce(*workload.active)) return workload.HasCompleted();
   const ServiceSummary summary = Summarize(context_, workload);
-  return summary.status == ServiceSummary::kRunning && !summary.lacks_uptime;
+  // A global service wants no instance while no agent is known.
+  return summary.status == ServiceSummary::kRunning && summary.available > 0 &&
+         !summary.lacks_uptime;
 }
 
 void RevisionOutcomes::OnDeploymentEnded(const DeploymentPlan& plan,

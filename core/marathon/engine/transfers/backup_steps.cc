@@ -14,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "core/backup/retention.h"
 #include "core/client/causes.h"
+#include "core/client/codes.h"
 #include "core/marathon/engine/transfers/backup_plans.h"
 #include "core/marathon/engine/transfers/transfer.h"
 #include "core/marathon/engine/volumes/replicas.h"
@@ -472,11 +473,12 @@ Transfer::Done Transfer::Forget() {
   Done done =
       RunTask(source_, {{"VOLUME_SNAPSHOTS", absl::StrJoin(forgotten_, " ")}});
   if (done.ok()) return done;
-  return absl::Status(
-      done.status().code(),
-      absl::StrCat(
-          done.status().message(),
-          "; the new backup is whole, and the next one removes the old ones"));
+  return client::WithCodes(
+      absl::Status(done.status().code(),
+                   absl::StrCat(done.status().message(),
+                                "; the new backup is whole, and the next one "
+                                "removes the old ones")),
+      client::CodesOf(done.status()));
 }
 
 // The next backup of the same app must not stop a second instance.

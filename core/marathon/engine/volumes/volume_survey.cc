@@ -21,6 +21,9 @@ constexpr io::Duration kUsageLifetime = std::chrono::seconds(5);
 constexpr io::Duration kUsageAnswerTime = std::chrono::seconds(2);
 constexpr size_t kMaxAwaitedShown = 5;
 constexpr io::Duration kDiskPollInterval = std::chrono::minutes(1);
+// A full disk refuses deployments, and its user retries once there is space.
+constexpr io::Duration kFullDiskPollInterval = std::chrono::seconds(2);
+constexpr int kFullDiskQuestions = 150;
 constexpr uint64_t kNotableDiskPercent = 10;
 
 }  // namespace
@@ -88,7 +91,20 @@ void VolumeSurvey::OnReport(const std::string& id,
     measurement.disk_percent_used = report.disk_percent_used();
     for (const auto& usage : report.usage())
       measurement.bytes[usage.id()] = usage.bytes();
+    AwaitSpace(id, kFullDiskQuestions);
   }
+}
+
+// What an agent said before it fell silent refuses nothing forever.
+void VolumeSurvey::AwaitSpace(const std::string& agent_id, int questions_left) {
+  Measurement& measurement = measurements_.at(agent_id);
+  if (questions_left == 0) measurement.disk_percent_used = 0;
+  if (!HasFullDisk(agent_id)) return measurement.next_question.Cancel();
+  measurement.next_question =
+      context_.clock.RunAfter(kFullDiskPollInterval, [=, this] {
+        calls_.Send(volumes::CallOf(agent_id, {}));
+        AwaitSpace(agent_id, questions_left - 1);
+      });
 }
 
 void VolumeSurvey::OnAgents(const volumes::Report& report) {

@@ -57,8 +57,10 @@ class VolumeSurvey {
     std::map<std::string, uint64_t> bytes;
     uint64_t disk_bytes = 0;
     int disk_percent_used = 0;
+    io::Timer next_question;  // Runs while the disk is full.
   };
 
+  void AwaitSpace(const std::string& agent_id, int questions_left);
   void Search();
   void PollResidents();
   void OnResidents(const Agent& agent, const volumes::Report& report);
