@@ -191,7 +191,7 @@ TEST_F(ThreeLogNodesTest, ToolsAreAnsweredOrSentToTheLeader) {
   });
   EXPECT_EQ(refused.code(), static_cast<int>(absl::StatusCode::kNotFound));
   const AdminReply too_large = Ask([](AdminRequest& request) {
-    request.set_append(std::string(1 << 20, 'x'));
+    request.set_append(std::string(5 << 20, 'x'));
   });
   EXPECT_EQ(too_large.code(),
             static_cast<int>(absl::StatusCode::kInvalidArgument));

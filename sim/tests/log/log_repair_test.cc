@@ -21,7 +21,7 @@ sim::LogClusterOptions Options() {
   options.log.scrub_interval = seconds(1);
   // Small segments make tables so short that the damage hits only their
   // indexes.
-  options.log.segment_bytes = 8 << 20;
+  options.log.segment_bytes = 1 << 20;
   return options;
 }
 
