@@ -129,6 +129,26 @@ TEST_F(RolloutTest, ScalingDownKillsTheLeastUsefulFirst) {
   EXPECT_EQ(Kills(spec, Mode::kMaintain), "3 1 2 4");
 }
 
+// One has returned beside its replacement, while another is being replaced.
+TEST_F(RolloutTest, ATwinGoesInPlaceOfTheOnlyHolderOfASlot) {
+  const RunSpecPtr spec = Spec(1, 2);
+  set_.SetCurrent(spec);
+  const auto start = [&](Instance& instance) {
+    set_.Update(instance,
+                [&] { instance.tasks[0].condition = Condition::kRunning; });
+  };
+  Add(spec, Condition::kRunning).slot = 2;
+  Instance& twin = Add(spec, Condition::kStaging);
+  twin.slot = 2;
+  Instance& only_holder = Add(spec, Condition::kStaging);
+  only_holder.slot = 1;
+  EXPECT_EQ(Kills(*spec, Mode::kMaintain), "2");
+  start(twin);
+  EXPECT_EQ(Kills(*spec, Mode::kMaintain), "");
+  start(only_holder);
+  EXPECT_EQ(Kills(*spec, Mode::kMaintain), "2");
+}
+
 TEST_F(RolloutTest, KillsLeaveTheRestOnSeveralHosts) {
   set_.SetCurrent(Spec(1, 2));
   for (const char* host : {"a", "a", "b"})

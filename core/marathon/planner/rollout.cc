@@ -5,7 +5,9 @@
 #include <deque>
 #include <map>
 #include <ranges>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "core/base/mutation.h"
 #include "core/marathon/planner/indexes.h"
@@ -105,17 +107,11 @@ void TakeStraysFirst(const InstanceSet::Bucket& bucket, const RunSpec& spec,
               std::back_inserter(victims));
 }
 
-// Like TakeStraysFirst, but first takes instances that share their slot, as one
-// that has returned does with its replacement. Otherwise a name would be lost.
-void TakeTwinsFirst(const InstanceSet::Bucket& bucket, const RunSpec& spec,
+// Appends up to `limit` of `ordered`, but first those that share their slot, as
+// one that has returned does with its replacement. Otherwise a name would be
+// lost. `holders` counts the instances in each slot.
+void TakeTwinsFirst(const Victims& ordered, std::map<int, int> holders,
                     int limit, Victims& victims) {
-  if (limit <= 0) return;
-  std::map<int, int> holders;
-  for (const Instance* instance : bucket) ++holders[instance->slot];
-  if (holders.contains(0) || holders.size() == bucket.size())
-    return TakeStraysFirst(bucket, spec, limit, victims);
-  Victims ordered;
-  TakeStraysFirst(bucket, spec, static_cast<int>(bucket.size()), ordered);
   Victims twins;
   Victims others;
   for (Instance* instance : ordered)
@@ -123,6 +119,51 @@ void TakeTwinsFirst(const InstanceSet::Bucket& bucket, const RunSpec& spec,
   twins.insert(twins.end(), others.begin(), others.end());
   std::copy_n(twins.begin(), std::min<size_t>(limit, twins.size()),
               std::back_inserter(victims));
+}
+
+void TakeAvailable(const InstanceSet::Bucket& bucket, const RunSpec& spec,
+                   int limit, Victims& victims) {
+  if (limit <= 0) return;
+  std::map<int, int> holders;
+  for (const Instance* instance : bucket) ++holders[instance->slot];
+  if (holders.contains(0) || holders.size() == bucket.size())
+    return TakeStraysFirst(bucket, spec, limit, victims);
+  Victims ordered;
+  TakeStraysFirst(bucket, spec, static_cast<int>(bucket.size()), ordered);
+  TakeTwinsFirst(ordered, std::move(holders), limit, victims);
+}
+
+// The twin of such an instance may be available. Returns how many it takes.
+int TakeUnavailable(const InstanceSet& instances, Config config,
+                    Availability availability, const RunSpec& spec, int limit,
+                    Victims& victims) {
+  const auto& bucket = instances.bucket(config, availability);
+  if (limit <= 0 || limit >= std::ssize(bucket))
+    return Take(bucket, spec.kill_selection, limit, victims);
+  std::map<int, int> holders;
+  for (const Availability each : {availability, Availability::kAvailable}) {
+    for (const Instance* instance : instances.bucket(config, each))
+      ++holders[instance->slot];
+  }
+  Victims ordered;
+  Take(bucket, spec.kill_selection, static_cast<int>(bucket.size()), ordered);
+  TakeTwinsFirst(ordered, std::move(holders), limit, victims);
+  return limit;
+}
+
+// An instance that is starting may have the only claim to its slot. So where
+// available ones share a slot, the choice waits until it can take over.
+int ExcessToPostpone(const InstanceSet& instances, Config config) {
+  const int starting = instances.Count(config, Availability::kPending) +
+                       instances.Count(config, Availability::kUnconfirmed);
+  if (starting == 0) return 0;
+  std::set<int> slots;
+  int twins = 0;
+  for (const Instance* each :
+       instances.bucket(config, Availability::kAvailable)) {
+    if (each->slot > 0 && !slots.insert(each->slot).second) ++twins;
+  }
+  return std::min(twins, starting);
 }
 
 // Chooses the instances beyond `wanted`, the least useful ones first.
@@ -147,6 +188,7 @@ void ChooseExcess(const InstanceSet& instances, const RunSpec& spec, int wanted,
     excess -= static_cast<int>(
         std::ranges::count(instances.bucket(config, Availability::kUnconfirmed),
                            true, &Instance::evacuating));
+    excess -= ExcessToPostpone(instances, config);
   }
   if (excess <= 0) return;
   for (const Availability availability :
@@ -155,13 +197,13 @@ void ChooseExcess(const InstanceSet& instances, const RunSpec& spec, int wanted,
     // An unconfirmed instance may be one of the few that work.
     if (availability == Availability::kUnconfirmed && spare < 0) return;
     for (const Config config : configs) {
-      excess -= Take(instances.bucket(config, availability),
-                     spec.kill_selection, excess, victims);
+      excess -= TakeUnavailable(instances, config, availability, spec, excess,
+                                victims);
     }
   }
   for (const Config config : configs) {
     const auto& bucket = instances.bucket(config, Availability::kAvailable);
-    TakeTwinsFirst(bucket, spec, excess, victims);
+    TakeAvailable(bucket, spec, excess, victims);
     excess -= static_cast<int>(bucket.size());
   }
 }
