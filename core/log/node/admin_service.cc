@@ -60,6 +60,7 @@ void AdminService::OnRequest(const MemberId& from, AdminRequest* request) {
   if (request->has_append())
     return appends_.Append(std::move(*request->mutable_append()), answer);
   if (request->has_record_move()) return appends_.MarkMove(answer);
+  if (request->has_record_copy()) return appends_.MarkCopy(answer);
   MemberChange change;
   const ChangeMembers& wanted = request->change_members();
   change.add.assign(wanted.add().begin(), wanted.add().end());

@@ -81,14 +81,21 @@ void AppendQueue::MarkChange(std::string request, uint64_t count) {
 }
 
 void AppendQueue::MarkMove(LogNode::OnAppended done) {
-  queue_.push_back(
-      {.type = TRUNCATE, .done = std::move(done), .is_move = true});
+  queue_.push_back({.type = TRUNCATE,
+                    .done = std::move(done),
+                    .declaration = Declaration::kMove});
+}
+
+void AppendQueue::MarkCopy(LogNode::OnAppended done) {
+  queue_.push_back({.type = TRUNCATE,
+                    .done = std::move(done),
+                    .declaration = Declaration::kCopy});
 }
 
 std::string AppendQueue::PayloadOf(const PendingAppend& truncation) const {
   Truncation payload;
   payload.set_to(truncation.to);
-  if (truncation.changes == 0 && !truncation.is_move) {
+  if (truncation.changes == 0 && truncation.declaration == Declaration::kNone) {
     if (options_.rivalry != LogOptions::Rivalry::kByLength)
       *payload.mutable_usage() = applier_.usage();
     return payload.SerializeAsString();
@@ -98,8 +105,13 @@ std::string AppendQueue::PayloadOf(const PendingAppend& truncation) const {
   mark.set_position(applier_.applied());
   mark.set_process(replica_.boot_nonce());
   mark.set_changes(mark.changes() + truncation.changes);
-  truncation.is_move ? mark.set_moved_at(mark.position())
-                     : mark.set_changed_at(mark.position());
+  if (truncation.declaration == Declaration::kMove) {
+    mark.set_moved_at(mark.position());
+  } else if (truncation.declaration == Declaration::kCopy) {
+    mark.set_copied_at(mark.position());
+  } else {
+    mark.set_changed_at(mark.position());
+  }
   mark.set_time(clock_.WallNow().time_since_epoch() / std::chrono::seconds(1));
   mark.set_request(truncation.payload);
   return payload.SerializeAsString();

@@ -32,14 +32,19 @@ class AppendQueue {
   void Append(std::string payload, LogNode::OnAppended done);
   void Truncate(uint64_t to, LogNode::OnAppended done);
 
-  // These add the marks of usage.h. The last two require leadership, and the
+  // These add the marks of usage.h. The last three require leadership, and the
   // caller settles.
   std::shared_ptr<void> BeginUserRequest(absl::string_view request);
   void MarkChange(std::string request, uint64_t count = 1);
   void MarkMove(LogNode::OnAppended done);
+  void MarkCopy(LogNode::OnAppended done);
 
   // Returns the number of requests that have not been proposed yet.
   size_t queued() const { return queue_.size(); }
+  // Whether the oldest of them is the mark before a user's change.
+  bool begins_with_change() const {
+    return !queue_.empty() && queue_.front().changes > 0;
+  }
   // Proposes the oldest requests as one entry. It requires a queued request and
   // ProposerDriver::CanPropose().
   void ProposeBatch();
@@ -54,6 +59,9 @@ class AppendQueue {
   uint64_t batches() const { return batches_; }
 
  private:
+  // What an operator says about the host.
+  enum class Declaration { kNone, kMove, kCopy };
+
   struct PendingAppend {
     EntryType type = APPEND;
     std::string payload;
@@ -62,7 +70,7 @@ class AppendQueue {
     // then, `payload` describes the last of the changes.
     uint64_t to = 0;
     uint64_t changes = 0;
-    bool is_move = false;
+    Declaration declaration = Declaration::kNone;
   };
 
   size_t max_batch_bytes() const;

@@ -139,8 +139,10 @@ void LogNode::Core::DialPeers() {
   }
   // An only member that has moved may be a copy, whose original still runs.
   if (const auto former = io::ParseEndpoint(rivals_.FormerAddress());
-      former.ok())
+      former.ok()) {
+    peers_.set_former_address(*former);
     addresses.push_back(*former);
+  }
   if (needs_given) {
     addresses.insert(addresses.end(), addresses_.begin(), addresses_.end());
   }
@@ -196,6 +198,7 @@ void LogNode::Core::OnRecovered() {
     // The founder's list names no other host, but theirs name it.
     gate_.AwaitRivals(/*dials_none=*/true);
   }
+  if (options_.quorum == 0 && applier_.Alone()) gate_.AwaitSuccessor();
   // The links that were accepted meanwhile have had no standing.
   if (replica_.ready() && replica_.active()) hellos_.Send();
   DialPeers();
@@ -462,6 +465,8 @@ void LogNode::Core::ProposeQueued() {
          (changes_.has_entry() || appends_.queued() > 0)) {
     if (changes_.has_entry()) {
       changes_.ProposeEntry();
+    } else if (gate_.awaits_successor() && appends_.begins_with_change()) {
+      return;
     } else {
       appends_.ProposeBatch();
     }

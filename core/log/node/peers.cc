@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <chrono>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -11,6 +12,17 @@
 #include "core/wire/authenticator.h"
 
 namespace quorate::log {
+namespace {
+
+constexpr wire::Dialer::Options kDialing = {.redials_at_once = true};
+// A former server that boots holds users' changes for only 2.5 s. TCP's own
+// attempts soon grow further apart than that, so each connection gets two.
+constexpr wire::Dialer::Options kEagerDialing = {
+    .connect_timeout = std::chrono::seconds(2),
+    .max_backoff = std::chrono::seconds(1),
+    .redials_at_once = true};
+
+}  // namespace
 
 class Peers::Dialed final : public wire::Dialer::Listener {
  public:
@@ -18,7 +30,7 @@ class Peers::Dialed final : public wire::Dialer::Listener {
       : peers_(peers),
         dialer_(wire::NewDialer(peers->environment_.clock(),
                                 peers->environment_.network(), to, peers->mine_,
-                                {.redials_at_once = true},
+                                to == peers->former_ ? kEagerDialing : kDialing,
                                 peers->random_->Next(), this)) {}
 
   void OnUp(const wire::Handshake& peer) override {

@@ -42,6 +42,8 @@ class Peers {
   ~Peers();
 
   void SetAddresses(const std::vector<io::Endpoint>& addresses);
+  // That address is dialed more often, once SetAddresses has named it.
+  void set_former_address(const io::Endpoint& address) { former_ = address; }
   void Accept(std::unique_ptr<wire::Link> link);
   // A link outlives the secret that opened it. When one of the replicas'
   // secrets has been withdrawn, this closes the accepted links that come from
@@ -76,6 +78,7 @@ class Peers {
   Listener* const listener_;
   std::unique_ptr<io::Random> random_;
   std::map<io::Endpoint, std::unique_ptr<Dialed>> dialed_;
+  io::Endpoint former_;
   uint64_t next_accepted_ = 0;
   std::set<std::string> secrets_;  // The hashes of the accepted secrets.
   std::map<uint64_t, std::unique_ptr<Accepted>> accepted_;

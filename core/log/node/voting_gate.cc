@@ -59,6 +59,14 @@ void VotingGate::AwaitRivals(bool dials_none) {
                                      [this] { OnTimeUp(); });
 }
 
+void VotingGate::AwaitSuccessor() {
+  awaits_successor_ = true;
+  successor_timer_ = clock_.RunAfter(kRedialTime, [this] {
+    awaits_successor_ = false;
+    settle_();
+  });
+}
+
 void VotingGate::OnTimeUp() {
   handshake_->OnTimeUp();
   awaits_rivals_ = false;

@@ -45,6 +45,10 @@ class VotingGate {
   // An only member hears of its copies only once it has dialed its peers, so it
   // gives them time to answer.
   void AwaitRivals(bool dials_none);
+  // The former server of a moved host knows no address to dial. It votes, but
+  // takes no user's change until the new server has had time to dial it.
+  void AwaitSuccessor();
+  bool awaits_successor() const { return awaits_successor_; }
   // The replica does not vote while `obstacle.why` is not empty.
   void SetObstacle(Explanation obstacle);
   const Explanation& obstacle() const { return obstacle_; }
@@ -77,6 +81,8 @@ class VotingGate {
   std::optional<Handshake> handshake_;
   io::Timer handshake_timer_;
   bool awaits_rivals_ = false;
+  io::Timer successor_timer_;
+  bool awaits_successor_ = false;
   Explanation obstacle_;
   bool notified_voting_ = false;  // The application received this last.
 };

@@ -59,6 +59,36 @@ std::tuple<bool, bool, bool> RankOfUse(const Claim& claim, const Claim& other) {
   return {false, has_led_throughout, use.moved};
 }
 
+// A log that has not answered could reverse RankOfUse, so the host that serves
+// keeps the lead. Only a moved host that is in use is known to outrank it.
+auto RankWithoutAllLogs(const Claim& claim, const Claim& other) {
+  const Standing& own = *claim.standing;
+  const Use use = UseSinceFork(own, *other.standing);
+  return std::tuple(use.moved && use.changes > 0,
+                    HasLed(claim.boot_nonce, other.standing->usage(0)),
+                    own.seniority(), use.changes > 0,
+                    own.survey() != Standing::PARTIAL);
+}
+
+std::strong_ordering CompareUse(const Claim& mine, const Claim& rival) {
+  const Standing& own = *mine.standing;
+  const Standing& other = *rival.standing;
+  if (own.alone() && other.alone() && RecordsUse(mine) && RecordsUse(rival) &&
+      (own.survey() == Standing::PARTIAL ||
+       other.survey() == Standing::PARTIAL)) {
+    const auto order =
+        RankWithoutAllLogs(mine, rival) <=> RankWithoutAllLogs(rival, mine);
+    if (order != 0) return order;
+  }
+  return RankOfUse(mine, rival) <=> RankOfUse(rival, mine);
+}
+
+bool IsDeclaredCopy(const Claim& claim, const Claim& other) {
+  return RecordsUse(claim) && RecordsUse(other) &&
+         UseSinceFork(*claim.standing, *other.standing).is_copy &&
+         !UseSinceFork(*other.standing, *claim.standing).is_copy;
+}
+
 bool IsUsed(const Claim& claim, const Claim& other) {
   return std::get<0>(RankOfUse(claim, other));
 }
@@ -95,7 +125,7 @@ Ruling JudgeSameLog(Relation relation, const Claim& mine, const Claim& rival) {
   if (own.alone() && other.alone() && RecordsUse(mine) && RecordsUse(rival) &&
       own.host_waits() != other.host_waits())
     return own.host_waits() ? Ruling::kWait : Ruling::kGoOn;
-  const auto by_use = RankOfUse(mine, rival) <=> RankOfUse(rival, mine);
+  const auto by_use = CompareUse(mine, rival);
   if (own.alone()) {
     // The majority's leader gives way, but may not hear this replica.
     if (HasWorkingMajority(other))
@@ -136,8 +166,15 @@ Ruling Judge(Relation relation, const Claim& mine, const Claim& rival) {
   if (relation == Relation::kOtherCluster)
     return JudgeOtherCluster(mine, rival);
   if (!rival.standing) return Ruling::kGoOn;
-  if (relation != Relation::kOtherGeneration)
-    return JudgeSameLog(relation, mine, rival);
+  if (relation != Relation::kOtherGeneration) {
+    if (IsDeclaredCopy(rival, mine)) return Ruling::kGoOn;
+    const Ruling ruling = JudgeSameLog(relation, mine, rival);
+    // A copy that its use would favor only waits, because an original of
+    // release 3.4 ignores the declaration, and may give way to it.
+    return ruling == Ruling::kGoOn && IsDeclaredCopy(mine, rival)
+               ? Ruling::kWait
+               : ruling;
+  }
   // Once a generation has had a leader, agents may refuse the earlier ones.
   return mine.standing->unused_generation() &&
                  rival.generation < mine.generation &&

@@ -4,11 +4,12 @@
 // a majority by its own count.
 //
 // The history that people use goes on; usage.h records that. Length decides
-// only where the records are equal or missing.
+// only where the records are equal or missing. A declared copy never goes on
+// beside its original.
 //
 // Both replicas apply Judge to their own claim and the other's latest Hello.
-// Every field by which claims are ranked only grows while a process runs, and a
-// replica that gives way stops growing. So however old the Hellos are, two
+// Every field by which a replica gives way only grows while a process runs, and
+// a replica that gives way stops growing. So however old the Hellos are, two
 // replicas never give way to each other.
 
 #ifndef QUORATE_CORE_LOG_PAXOS_RIVALRY_H_

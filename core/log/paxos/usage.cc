@@ -109,10 +109,20 @@ bool LacksLastMark(const Usage& other, uint64_t learned_upto,
 Use UseSinceFork(const Standing& own, const Standing& other) {
   Use use;
   for (const Usage& usage : own.usage()) {
-    const Mark& shared = LastSharedMark(usage, CounterpartOf(usage, other));
+    const Usage& counterpart = CounterpartOf(usage, other);
+    const Mark& shared = LastSharedMark(usage, counterpart);
+    const Mark& last = LastMark(usage);
+    if (!usage.has_log()) {
+      use.moved = last.moved_at() > shared.position();
+      use.is_copy =
+          last.copied_at() > std::max(shared.position(), last.moved_at());
+    } else if (!counterpart.has_log() && other.survey() != Standing::WHOLE) {
+      if (use.moved && last.has_moved_at() &&
+          last.changed_at() > last.moved_at())
+        ++use.changes;
+      continue;
+    }
     use.changes += ChangesAfter(shared, usage);
-    use.moved |=
-        !usage.has_log() && LastMark(usage).moved_at() > shared.position();
   }
   return use;
 }

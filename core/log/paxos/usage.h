@@ -34,8 +34,11 @@ bool LacksLastMark(const Usage& other, uint64_t learned_upto, const Usage& own);
 struct Use {
   uint64_t changes = 0;  // By users.
   bool moved = false;    // The operator has said that its host has moved.
+  bool is_copy = false;  // The operator has last said that it is a copy.
 };
-// Sums over the logs of `own`. All changes count in one that `other` lacks.
+// Sums over the logs of `own`. All changes count in a log that the other host
+// does not have. If that host's log has only not answered, the fork is unknown,
+// and only changes after a move count.
 Use UseSinceFork(const Standing& own, const Standing& other);
 // Whether that process has led the history.
 bool HasLed(uint64_t boot_nonce, const Usage& usage);

@@ -144,8 +144,9 @@ void AwaitLeaders(Model& m, const char* promise, const MasterHost& host) {
 }
 
 // As `mesos hosts readdress` does.
-void RecordMove(Model& m, const MasterHost& host) {
-  m.Note("the move to " + host[0].address.ip + " is recorded");
+void Readdress(Model& m, const MasterHost& host, bool is_copy) {
+  m.Note(absl::StrCat("the ", is_copy ? "copy at " : "move to ",
+                      host[0].address.ip, " is recorded"));
   for (const LogServer& server : host) {
     RequireTool(
         m,
@@ -153,7 +154,8 @@ void RecordMove(Model& m, const MasterHost& host) {
           auto client = std::make_shared<log_tool::Client>(
               own, log_tool::Client::Options{.servers = {server.address}});
           log::AdminRequest request;
-          request.set_record_move(true);
+          is_copy ? request.set_record_copy(true)
+                  : request.set_record_move(true);
           client->Ask(request,
                       [done](const auto& reply) { done(reply.status()); });
           return client;
@@ -179,9 +181,43 @@ void UseHost(Model& m, const MasterHost& host, int changes) {
   }
 }
 
-// All three logs of the copy must stay stopped when it is alone again.
+// The log that is stopped has changes from before the fork.
+void MeetWithoutOneLog(Model& m, const MasterHost& production,
+                       SpareHost& copy) {
+  Node& stopped = *production[m.Draw(1, 2)].node;
+  m.Note(stopped.name() + " is down while the two hosts reach each other");
+  m.checks.OnFault();
+  copy.Connect(true);
+  // Its supervisor starts it again.
+  for (const io::Instant end = m.now() + kTimeToMeet;
+       m.now() < end && !m.stack.world.failure();) {
+    stopped.Kill();
+    m.stack.world.RunUntil([&] { return stopped.running(); }, end - m.now());
+  }
+  m.checks.Always("production goes on while one of its logs is down",
+                  production[0].leads());
+  stopped.Restart();
+}
+
+// A client still has the address of the former server, and retries there.
+void BootBesideSuccessor(Model& m, SpareHost& old) {
+  old.Connect(true);
+  old.Boot();
+  for (const io::Instant end = m.now() + 4s;
+       m.now() < end && !m.stack.world.failure();) {
+    m.stack.world.RunFor(100ms);
+    const http::Response answer =
+        CallServer(m, old.servers()[0], "/weights",
+                   R"([{"weight": 2, "role": "misdirected"}])");
+    m.checks.Always("a former server takes no change beside its successor",
+                    answer.status / 100 != 2);
+  }
+}
+
+// All three logs of the copy must stay stopped when it is alone again. A
+// declared copy may only have waited.
 void Meet(Model& m, const MasterHost& production, SpareHost& copy,
-          bool is_copy_used) {
+          bool is_copy_used, bool is_declared = false) {
   m.Note("the two hosts reach each other");
   copy.Connect(true);
   copy.Boot();
@@ -207,6 +243,7 @@ void Meet(Model& m, const MasterHost& production, SpareHost& copy,
       absl::StrContains(report, is_copy_used ? "(PUT /" : "no user's change"),
       report);
   copy.PowerOff();
+  if (is_declared) return;
   copy.Connect(false);
   copy.Boot();
   m.stack.world.RunFor(5s);
@@ -226,10 +263,20 @@ bool CloneMasterHost(Model& m) {
   copy.Boot();
   AwaitLeaders(m, "a copy starts", copy.servers());
   const int changes = m.OneOf<int>({0, 1, 60});
-  if (changes == 0 && m.Chance(50)) RecordMove(m, copy.servers());
+  const bool is_declared = m.Has("declared copy", 50);
+  if (is_declared || (changes == 0 && m.Chance(50)))
+    Readdress(m, copy.servers(), is_declared);
   UseHost(m, copy.servers(), changes);
-  UseHost(m, production, changes > 0 ? 1 : m.Draw(0, 1));
-  Meet(m, production, copy, changes > 0);
+  // An undeclared clone that is in use rightly outranks an idle original, or
+  // one that has stopped meanwhile.
+  if (is_declared && m.Chance(50)) {
+    m.stack.faults.PowerOff(*production[0].node, 1s);
+    Recover(m);
+  }
+  UseHost(m, production, changes > 0 && !is_declared ? 1 : m.Draw(0, 1));
+  if (m.Has("production lacks a log", 40))
+    MeetWithoutOneLog(m, production, copy);
+  Meet(m, production, copy, changes > 0, is_declared);
   return true;
 }
 
@@ -264,7 +311,7 @@ bool MoveMasterHost(Model& m) {
   Recover(m);
   const bool is_recorded = m.Chance(60);
   const int old_changes = is_recorded ? m.OneOf<int>({0, 0, 3}) : 0;
-  if (is_recorded) RecordMove(m, production);
+  if (is_recorded) Readdress(m, production, /*is_copy=*/false);
   UseHost(m, production, is_recorded && old_changes == 0 ? m.Draw(0, 1) : 1);
   m.has_former_server = true;
   m.Obstruct(0, [&m, &old, production, old_changes] {
@@ -275,7 +322,11 @@ bool MoveMasterHost(Model& m) {
       AwaitLeaders(m, "a copy starts", old.servers());
       UseHost(m, old.servers(), old_changes);
     }
-    if (m.Chance(60)) m.stack.faults.PowerOff(*production[0].node, 1s);
+    if (m.Chance(60)) {
+      m.stack.faults.PowerOff(*production[0].node, 1s);
+    } else if (old_changes == 0) {
+      BootBesideSuccessor(m, old);
+    }
     Meet(m, production, old, old_changes > 0);
     m.has_former_server = false;
     Recover(m);

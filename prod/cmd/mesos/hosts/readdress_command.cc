@@ -131,10 +131,12 @@ void RememberCopy(Session& session, bool is_copy, bool has_new_address) {
         session, session.environment().disk().Remove(KeyPath(kCopyFile)));
 }
 
-void RecordMove(Session& session, const std::string& ip) {
+// Tells the logs of the only master host whether it has moved or is a copy.
+void DeclareToLogs(Session& session, const std::string& ip) {
+  const bool is_copy = PathExists(KeyPath(kCopyFile));
   OwnCluster cluster(session, {{ip, hosts::kMasterPort}});
   log::AdminRequest request;
-  request.set_record_move(true);
+  is_copy ? request.set_record_copy(true) : request.set_record_move(true);
   for (const log_tool::HostLog& log : session.Check(cluster.Logs())) {
     log_tool::Client client(
         cluster.environment(),
@@ -146,8 +148,10 @@ void RecordMove(Session& session, const std::string& ip) {
                                    reply->message()});
   }
   session.Progress(
-      "recorded the move; keep the former server off, because it gives way "
-      "once users change this one");
+      is_copy ? "recorded that this host is a copy; it stops whenever it "
+                "reaches its original"
+              : "recorded the move; keep the former server off, because it "
+                "gives way once users change this one");
 }
 
 void ShowReaddressed(Session& session, const std::string& name,
@@ -206,8 +210,7 @@ void ReaddressHost(Session& session, const std::string& ip,
     RequireReaddressStep(
         session, OwnCluster(session, grant->masters)
                      .ChangeLogs(log_tool::ReplicaChange::Goal::kAdd, plan.ip));
-    if (plan.other_masters.empty() && !PathExists(KeyPath(kCopyFile)))
-      RecordMove(session, plan.ip);
+    if (plan.other_masters.empty()) DeclareToLogs(session, plan.ip);
     if (plan.ip != host.ip)
       RetireReporter(session, "dns@" + host.ip, host.ip, grant->masters);
   }
