@@ -78,6 +78,11 @@ class ClusterBackupTest(BackupTest):
         damaged.write_bytes(file.read_bytes()[:-20])
         self.refused("damaged or incomplete", "restore", damaged, *flags)
         self.refused("already has a log", "restore", file, *flags)
+        spare = self.cluster.folder / "spare"
+        spare.mkdir()
+        self.refused("use --trial", "restore", file, "--agents=lost",
+                     f"--work_dir={spare}")
+        self.assertEqual(list(spare.iterdir()), [])
         self.refused("--agents", "restore", file, status=fixture.USAGE)
 
         self.restore(file, "--agents=alive")

@@ -330,6 +330,19 @@ export const clusterWalks = {
     await page.goto("about:blank");
   },
 
+  async markOfTrial({ isTrial }) {
+    const notice = main.getByText("This cluster is a trial");
+    for (const path of ["projects/shop", "hosts", "problems"]) {
+      await visit(path);
+      if (isTrial) await page.waitForFunction(() => document.title.startsWith("Trial · "));
+      await shoot(`${isTrial ? "trial" : "original"} ${path}`);
+    }
+    // The mark comes with the list of problems, which this page awaits.
+    await main.locator(".notice, .problems").first().waitFor();
+    assert.equal(await notice.count(), isTrial ? 1 : 0);
+    assert.equal((await page.title()).startsWith("Trial"), isTrial);
+  },
+
   async stateOfService({ state }) {
     await visit("projects/shop");
     await see(state, row(/^web/));

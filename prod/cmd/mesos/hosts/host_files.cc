@@ -2,10 +2,13 @@
 
 #include <fcntl.h>
 #include <grp.h>
+#include <mntent.h>
 #include <sys/file.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cstdio>
 #include <filesystem>
 #include <set>
 #include <utility>
@@ -108,6 +111,23 @@ absl::Status Archive(const fs::path& directory, const std::string& archive) {
   return SyncPath(directory);
 }
 
+// A deletion must not follow a mount into files that belong to someone else.
+absl::Status DetachMountsBelow(const std::string& directory) {
+  FILE* const table = setmntent("/proc/self/mounts", "re");
+  if (table == nullptr) return ErrnoStatus(errno, "cannot list the mounts");
+  std::vector<std::string> mounts;
+  while (const mntent* entry = getmntent(table)) {
+    if (absl::StartsWith(entry->mnt_dir, directory + "/"))
+      mounts.insert(mounts.begin(), entry->mnt_dir);
+  }
+  endmntent(table);
+  for (const std::string& path : mounts) {
+    if (umount2(path.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) != 0)
+      return ErrnoStatus(errno, "cannot unmount " + path);
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 std::string KeyPath(absl::string_view name) {
@@ -185,6 +205,22 @@ absl::Status InstallSettings(const HostPlan& plan) {
     if (!PathExists(file.first)) files.insert(file);
   }
   return ReplaceFiles(files, 0644);
+}
+
+absl::Status DeleteHostData(hosts::Role role) {
+  // The name is fixed, so that a repeated command finds what is left.
+  const std::string doomed = absl::StrCat(kArchivePrefix, "trial");
+  for (const HostService& service : ServicesOf(role)) {
+    if (!PathExists(service.state)) continue;
+    // The table of mounts has no symbolic links.
+    std::error_code error;
+    const fs::path directory = fs::canonical(service.state, error);
+    if (error) return ErrnoStatus(error.value(), service.state);
+    RETURN_IF_ERROR(Archive(directory, doomed));
+    RETURN_IF_ERROR(DetachMountsBelow(directory / doomed));
+    RETURN_IF_ERROR(RemoveTree(directory / doomed));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status RemoveHostFiles(hosts::Role role, const std::string& archive,

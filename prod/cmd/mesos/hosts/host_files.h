@@ -26,6 +26,8 @@ inline constexpr char kFormedFile[] = "host/formed";
 inline constexpr char kLeavingFile[] = "host/leaving";
 // Identifies the backup until `mesos restore` has finished.
 inline constexpr char kRestoringFile[] = "host/restoring";
+// The cluster is from `mesos restore --trial`. All its hosts have this file.
+inline constexpr char kTrialFile[] = "agent/trial";
 inline constexpr char kAdminLoginFile[] = "admin/credential.json";
 
 std::string KeyPath(absl::string_view name);
@@ -55,6 +57,9 @@ absl::Status InstallSettings(const HostPlan& plan);
 absl::Status RemoveHostFiles(hosts::Role role, const std::string& archive,
                              bool keep_keys);
 inline constexpr char kArchivePrefix[] = "left-";
+// Deletes the content of each work directory, except for the archives of
+// earlier clusters. It first detaches whatever is mounted there.
+absl::Status DeleteHostData(hosts::Role role);
 
 }  // namespace quorate::prod
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -40,7 +41,9 @@ master must be dead for this.
   --wait=TIME       exit with 3 if the moves take longer; they go on
   --force           only clear this host and kill its instances, without asking
                     the cluster: for a host that was removed, or the last one.
-                    Its keys are moved aside too
+                    Its keys are moved aside too. On a terminal, it asks first
+  --trial           clear this host of a trial, and delete its data and keys;
+                    any other host refuses
 )";
 
 // Returns false if the cluster has no host with this name or address.
@@ -91,18 +94,58 @@ bool RemoveHost(Session& session, const std::string& name, bool is_this_host,
   return true;
 }
 
-// Returns a sentence that says where the data is.
-std::string LeaveThisHost(Session& session, const LeaveFlags& flags) {
-  const UniqueFd lock = session.Check(LockHost());
-  const std::optional<LocalMember> member = session.Check(ReadLocalMember());
+LocalMember RequireMember(Session& session) {
+  std::optional<LocalMember> member = session.Check(ReadLocalMember());
   if (!member) {
     session.Fail(
         "this host is in no cluster of 'mesos init' or 'mesos join'; to remove "
         "another host, name it");
   }
-  const hosts::Enrollment& host = member->identity.enrollment;
+  return *std::move(member);
+}
+
+// The keys go last, so that a repeated command still knows the trial.
+std::string EndTrialHere(Session& session) {
+  const UniqueFd lock = session.Check(LockHost());
+  const LocalMember member = RequireMember(session);
+  const std::string& name = member.identity.enrollment.name;
+  if (!PathExists(KeyPath(kTrialFile))) {
+    session.Fail(name +
+                 " is not marked as a host of a trial, so nothing was changed; "
+                 "run this on the host of 'mesos restore --trial'");
+  }
+  RequireOk(session, InstallKeys({{kLeavingFile, ""}}));
+  RequireOk(session, StopUnits(session, member.role));
+  RequireOk(session, DeleteHostData(member.role));
+  RequireOk(session, RemoveHostFiles(member.role, kArchivePrefix,
+                                     /*keep_keys=*/false));
+  return name + " has left the trial. Its data and keys are deleted.";
+}
+
+// --force asks no master, so it cannot know what depends on this host.
+void ConfirmForce(Session& session, const LocalMember& member) {
+  if (PathExists(KeyPath(kTrialFile)) ||
+      std::ranges::none_of(session.Check(ReadUnits(session, member.role)),
+                           &UnitState::running))
+    return;
+  cli::commands::RequireConsent(
+      session,
+      absl::StrCat(member.identity.enrollment.name,
+                   " runs in a cluster that is not a trial. --force kills its "
+                   "instances at once",
+                   member.role == hosts::Role::kMaster
+                       ? ", and can leave the masters without a quorum."
+                       : "."));
+}
+
+// Returns a sentence that says where the data is.
+std::string LeaveThisHost(Session& session, const LeaveFlags& flags) {
+  const UniqueFd lock = session.Check(LockHost());
+  const LocalMember member = RequireMember(session);
+  const hosts::Enrollment& host = member.identity.enrollment;
+  if (flags.force) ConfirmForce(session, member);
   if (!flags.force && !PathExists(KeyPath(kLeavingFile))) {
-    RequireOwnCluster(session, *member);
+    RequireOwnCluster(session, member);
     if (session.authorization().empty()) {
       session.Fail(absl::StrCat(
           "an agent's host may not move services; run ",
@@ -124,8 +167,8 @@ std::string LeaveThisHost(Session& session, const LeaveFlags& flags) {
   const std::string archive =
       kArchivePrefix +
       absl::FormatTime("%Y%m%d-%H%M%S", absl::Now(), absl::UTCTimeZone());
-  RequireOk(session, StopUnits(session, member->role));
-  RequireOk(session, RemoveHostFiles(member->role, archive, keep_keys));
+  RequireOk(session, StopUnits(session, member.role));
+  RequireOk(session, RemoveHostFiles(member.role, archive, keep_keys));
   return absl::StrCat(
       host.name, " has left. Its data is in /var/lib/*/", archive,
       keep_keys ? absl::StrCat(", and its keys are in ",
@@ -137,21 +180,28 @@ std::string LeaveThisHost(Session& session, const LeaveFlags& flags) {
 
 void LeaveCluster(Session& session) {
   LeaveFlags flags;
+  bool trial = false;
+  session.AddFlag(&trial, "trial");
   session.AddFlag(&flags.dead, "dead");
   session.AddFlag(&flags.leave_volumes, "leave_volumes");
   session.AddFlag(&flags.move_volumes, "move_volumes");
   session.AddFlag(&flags.force, "force");
   session.AddFlag(&flags.wait, "wait");
   const std::vector<std::string> words = session.Parse({kLeaveUsage, 0, 1});
-  if (flags.force && (!words.empty() || flags.dead || flags.leave_volumes ||
-                      flags.move_volumes || flags.wait)) {
-    session.FailUsage("--force clears only this host, and takes nothing else");
+  if ((flags.force || trial) &&
+      (!words.empty() || flags.dead || flags.leave_volumes ||
+       flags.move_volumes || flags.wait || (flags.force && trial))) {
+    session.FailUsage(
+        absl::StrCat(trial ? "--trial" : "--force",
+                     " clears only this host, and takes nothing else"));
   }
   const std::optional<LocalMember> member = session.Check(ReadLocalMember());
   std::string result;
-  if (words.empty() ||
-      (member && (words[0] == member->identity.enrollment.name ||
-                  words[0] == member->identity.enrollment.ip))) {
+  if (trial) {
+    result = EndTrialHere(session);
+  } else if (words.empty() ||
+             (member && (words[0] == member->identity.enrollment.name ||
+                         words[0] == member->identity.enrollment.ip))) {
     result = LeaveThisHost(session, flags);
   } else if (RemoveHost(session, words[0], /*is_this_host=*/false, flags)) {
     result = words[0] +

@@ -26,6 +26,7 @@
 #include "prod/cmd/mesos/hosts/backup_repository.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/cmd/mesos/hosts/join_commands.h"
+#include "prod/cmd/mesos/hosts/old_masters.h"
 #include "prod/cmd/mesos/hosts/units.h"
 #include "prod/containers/tools/files.h"
 #include "prod/security/joined_host.h"
@@ -42,8 +43,8 @@ constexpr char kRestoreUsage[] =
 example: sudo mesos restore --agents=lost /root/cluster.backup
 
 Makes this host the first master of the cluster that 'mesos backup' has saved.
-No old master may run, except beside a trial. It never overwrites a cluster. If
-it is interrupted, run it again.
+Except for a trial, it refuses while an old master answers. It never overwrites
+a cluster. If it is interrupted, run it again.
 
   --agents=lost     all old hosts are gone for good; their services start
                     elsewhere
@@ -175,6 +176,8 @@ void RestoreByHand(Session& session, OpenedBackup& opened,
     session.Note(
         "give the trial's programs their own --zk, --master and peers, and "
         "none of the original's");
+  } else {
+    RequireLastLeaderOff(session, opened.registry);
   }
   const absl::Status written = WriteMastersLog(session, opened, work_dir);
   if (!written.ok()) session.Fail(written.message());
@@ -260,12 +263,31 @@ absl::Status WriteAllLogs(Session& session, OpenedBackup& opened,
 const char* StepsAfter(RestoreKind kind) {
   if (kind == RestoreKind::kTrial)
     return "run 'mesos volume restore --lost' before you start a project; "
-           "'mesos leave --force' ends the trial";
+           "'mesos leave --trial' ends the trial";
   return kind == RestoreKind::kAgentsLost
              ? "apps with volumes wait; join the other hosts, and then run "
                "'mesos volume restore --lost' and 'mesos rebalance'"
              : "repeat 'mesos join' on each surviving agent, run 'mesos leave "
                "HOST --dead' for each lost host, and then 'mesos rebalance'";
+}
+
+// The keys of a trial mark each host that joins it. Those of a real restore are
+// the original's, whose masters must therefore be off.
+hosts::SharedFiles KeysToRestore(Session& session, const OpenedBackup& opened,
+                                 const std::string& stored) {
+  auto shared = session.Check(hosts::SharedFiles::Parse(stored));
+  if (opened.kind == RestoreKind::kTrial) {
+    shared = session.Check(
+        cli::KeysOfTrial(OpenSslPki(), shared, session.environment().random()));
+    shared.files[kTrialFile] = "This host belongs to a trial.\n";
+    return shared;
+  }
+  MakeDownloadDirectory(session);
+  const std::string authority = absl::StrCat(kDownloadDirectory, "/ca.pem");
+  RequireStep(session,
+              WriteFileWithMode(authority, shared.authority.certificate, 0644));
+  RequireMasterHostsOff(session, opened.registry, authority);
+  return shared;
 }
 
 // An empty `network` stands for that of the backup.
@@ -274,11 +296,8 @@ void RestoreFounded(Session& session, OpenedBackup& opened, NewHostFlags flags,
   flags.settings = master::StoredSettings(opened.registry.state);
   store::State keys =
       session.Check(store::DecodeBackup(kKeysPart, opened.parts[kKeysPart]));
-  auto shared = session.Check(hosts::SharedFiles::Parse(keys[kSharedFilesKey]));
-  if (opened.kind == RestoreKind::kTrial) {
-    shared = session.Check(
-        cli::KeysOfTrial(OpenSslPki(), shared, session.environment().random()));
-  }
+  const UniqueFd lock = session.Check(LockHost());
+  const auto shared = KeysToRestore(session, opened, keys[kSharedFilesKey]);
   opened.hash += network;
   if (network.empty()) network = keys[kClusterNetworkKey];
   const auto old_keys = [&](const hosts::Identity& identity) {
@@ -289,7 +308,6 @@ void RestoreFounded(Session& session, OpenedBackup& opened, NewHostFlags flags,
     files[kOldSettingsFile] = keys[kAddedSettingsKey];
     return files;
   };
-  const UniqueFd lock = session.Check(LockHost());
   const LocalMember member = PrepareFounder(
       session, flags, network.empty() ? "none" : network, old_keys);
   const std::string marker = KeyPath(kRestoringFile);

@@ -2,7 +2,7 @@
 
 import { useEffect, useRef } from "preact/hooks";
 import { API } from "../chronos/api";
-import { Problems, ProblemReport } from "../cluster/problems";
+import { Problems, ProblemReport, TrialNotice } from "../cluster/problems";
 import { follow } from "../lib/events";
 import * as format from "../lib/format";
 import { byHand, Host, hostNames, setHosts } from "../lib/hosts";
@@ -130,6 +130,7 @@ export function App() {
   return (
     <Problems.Provider value={problems}>
       <Shell cluster={cluster} entries={entries} account={<Account />} advice={<OutageAdvice />}>
+        <TrialNotice />
         {detached[program] && (
           <Notice tone="warn" title={`${format.sentence(program)} is not connected to a master`}>
             <p>

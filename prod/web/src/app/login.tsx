@@ -1,10 +1,11 @@
 /** The login page, and the user's own entry in the menu. */
 
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { send, toError } from "../lib/http";
 import { HOME } from "../lib/programs";
 import { checkSession, loginWantedBy, session, signIn, signOut } from "../lib/session";
 import { useStore } from "../lib/store";
+import { useTitle } from "../lib/title";
 import { ask } from "../ui/actions";
 import { Input } from "../ui/fields";
 import { Icon } from "../ui/icons";
@@ -28,9 +29,7 @@ function LoginFields() {
 export function LoginPage({ note }: { note?: string }) {
   const [error, setError] = useState<string>();
   const [busy, setBusy] = useState(false);
-  useEffect(() => {
-    document.title = "Sign in · Quorate";
-  }, []);
+  useTitle("Sign in");
   const submit = (form: FormData) => {
     setBusy(true);
     signIn((form.get("name") as string).trim(), form.get("password") as string)

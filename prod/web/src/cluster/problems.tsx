@@ -1,12 +1,13 @@
 /** The masters' list of problems. No page judges the cluster's health by itself. */
 
 import { createContext } from "preact";
-import { useContext } from "preact/hooks";
+import { useContext, useEffect } from "preact/hooks";
 import * as format from "../lib/format";
 import { Loaded, useLive } from "../lib/live";
 import { href } from "../lib/route";
 import { session } from "../lib/session";
 import { useStore } from "../lib/store";
+import { isTrial } from "../lib/title";
 import { Card, Empty, Notice, Page, Status, Time } from "../ui/parts";
 
 export interface Problem {
@@ -26,17 +27,23 @@ export interface ProblemReport {
   problems: Problem[];
   /** What the masters have not been able to check. */
   unknown: string[];
+  /** Present if the cluster is from `mesos restore --trial`. */
+  trial?: { pauses: string[] };
 }
 
 export const Problems = createContext<Loaded<ProblemReport>>({});
 
 const MAX_ON_OWN_PAGE = 500;
 const MAX_ELSEWHERE = 3;
+const FOLLOWER_SUFFIX = "/source.follower";
 
 const nameOf = ({ subject }: Problem) => subject.slice(subject.indexOf(":") + 1);
 
 function linkOf(problem: Problem): string | undefined {
   const kind = problem.subject.split(":")[0] ?? "";
+  // The project's page has the commit and its log.
+  if (kind === "app" && problem.subject.endsWith(FOLLOWER_SUFFIX))
+    return href(["projects", nameOf(problem).slice(1, -FOLLOWER_SUFFIX.length)]);
   if (kind === "app" || kind === "job") return href([`${kind}s`, nameOf(problem)]);
   if (["host", "volume", "certificate"].includes(kind))
     return href([`${kind}s`], { q: nameOf(problem) });
@@ -142,6 +149,22 @@ export function ClusterHealth({ most, doubted }: { most?: number; doubted?: bool
       )}
       <ProblemList problems={data?.problems ?? []} most={most} />
     </>
+  );
+}
+
+/** Stands above every page, because a trial has the names and the data of its original. */
+export function TrialNotice() {
+  const marked = !!useContext(Problems).data?.trial;
+  // A trial never stops being one, so the mark outlasts a failed request.
+  useEffect(() => isTrial.set(isTrial.value || marked), [marked]);
+  if (!useStore(isTrial)) return null;
+  return (
+    <Notice tone="warn" title="This cluster is a trial">
+      <p>
+        It was restored from a backup, and changes here do not reach the original.{" "}
+        <code>mesos leave --trial</code> deletes it.
+      </p>
+    </Notice>
   );
 }
 

@@ -1,11 +1,11 @@
 /** Small building blocks that all pages share. */
 
 import { ComponentChildren } from "preact";
-import { useEffect } from "preact/hooks";
 import * as format from "../lib/format";
 import { HttpError } from "../lib/http";
 import { Loaded } from "../lib/live";
 import { Store, useStore } from "../lib/store";
+import { useTitle } from "../lib/title";
 import { Icon, IconName } from "./icons";
 
 export type Tone = "good" | "busy" | "warn" | "bad" | "idle";
@@ -65,9 +65,7 @@ export function Page(
     actions?: ComponentChildren;
   },
 ) {
-  useEffect(() => {
-    document.title = `${props.title} · Quorate`;
-  }, [props.title]);
+  useTitle(props.title);
   return (
     <>
       <header class="page-header">
