@@ -17,7 +17,10 @@ const Backup& LatestOf(const Volume& volume) {
   return good == volume.backups.rend() ? volume.backups.back() : *good;
 }
 
-Facts FactsOf(Model& m, const Volume& volume) {
+namespace {
+
+// A project's backup also covers the volumes from `restore --as`.
+Facts FactsOfVolume(Model& m, const Volume& volume, bool with_trials) {
   // A replica that is being replaced has no volume for a time.
   Facts facts = FactsOf(m, m.ProjectOf(volume.app)) |
                 If(volume.requested.contains(0) || volume.may_be_missing,
@@ -27,10 +30,22 @@ Facts FactsOf(Model& m, const Volume& volume) {
     facts |= If(volume.is_persistent && !each.contains(NameOf(volume.app)),
                 kMissing);
   if (!m.stack.faults.lasting() || !m.checks.is_calm()) return facts;
-  for (const json::Value& copy : m.Copies(volume.name))
-    facts |= If(copy["host"].AsString() == m.stack.faults.lasting()->node->ip(),
-                kNeedsLost);
+  const json::Value all = m.Ask("/v2/quorate/volumes?deleted=true");
+  for (const json::Value& copy : all["volumes"].items()) {
+    const std::string name(copy["appId"].AsString(copy["name"].AsString()));
+    if (name == volume.name ||
+        (with_trials && name.starts_with(volume.name + "-trial")))
+      facts |=
+          If(copy["host"].AsString() == m.stack.faults.lasting()->node->ip(),
+             kNeedsLost);
+  }
   return facts;
+}
+
+}  // namespace
+
+Facts FactsOf(Model& m, const Volume& volume) {
+  return FactsOfVolume(m, volume, /*with_trials=*/false);
 }
 
 std::string AnyForce(Model& m) { return m.Chance(30) ? " --force" : ""; }
@@ -123,7 +138,8 @@ bool BackUpProject(Model& m) {
                        [](const State& each) { return !each.contains("db"); }),
                    kMissing);
   for (const auto& [name, each] : m.data.volumes) {
-    if (&m.ProjectOf(name) == &project) facts |= FactsOf(m, each);
+    if (&m.ProjectOf(name) == &project)
+      facts |= FactsOfVolume(m, each, /*with_trials=*/true);
   }
 
   std::string line =
