@@ -364,11 +364,10 @@ absl::Status RunForce(const Flags& flags) {
   prod::PosixDisk disk;
   ASSIGN_OR_RETURN(auto summary, log_tool::Summarize(disk, flags.path));
   RETURN_IF_ERROR(Confirmed(flags, summary.identity.cluster_id()));
-  ASSIGN_OR_RETURN(
-      auto forced,
-      log_tool::Force(disk, flags.path, {.after = flags.after_generation}));
-  ShowForced(flags, forced);
-  return absl::OkStatus();
+  // The replica may have missed a restore, whose generation is from the clock.
+  return BeginGeneration(flags, [&](const log_tool::GenerationFloor& floor) {
+    return log_tool::Force(disk, flags.path, floor);
+  });
 }
 
 absl::Status RunRestore(const Flags& flags) {

@@ -228,7 +228,10 @@ bool OperatedLog::Force(int i) {
   Tell(i, "is forced");
   ProcessDisk disk = ToolDisk(*sites_[i].host);
   world_.Took(Fault::kForced, sites_[i].host->name());
-  return log_tool::Force(disk, kDirectory).ok();
+  return log_tool::Force(disk, kDirectory,
+                         {.preferred = log_tool::GenerationAt(
+                              world_.wall_now(), sites_[i].host->name())})
+      .ok();
 }
 
 FileSystem::NodePtr OperatedLog::BackUp(int i) {
