@@ -203,6 +203,7 @@ class LogSwarm {
   void AwaitService(const std::vector<int>& core);
   void KeepLeader();
   void AwaitAppend(const std::vector<int>& core, io::Duration at_most);
+  io::Duration TimeUntilClear(const std::vector<int>& core);
   void AwaitEverything(const std::vector<int>& core);
   void Await(const std::function<bool()>& condition, io::Duration at_most,
              const char* what);
@@ -246,8 +247,13 @@ void LogSwarm::AddVictim(int i) {
           },
       .other_flags =
           [this, i](io::Random& random) {
-            log_.ChangeOptions(i, [&random](log::LogOptions& options) {
+            log_.ChangeOptions(i, [&](log::LogOptions& options) {
               DrawLogFlags(random, options);
+              // A program has one size of segment. With a far smaller one, a
+              // replica could not store its leader's batches.
+              const uint64_t usual = LogOptionsOf(plan_).segment_bytes;
+              options.segment_bytes =
+                  std::clamp(options.segment_bytes, usual / 2, usual * 3 / 2);
             });
           },
       .set_protocol =
@@ -617,15 +623,32 @@ void LogSwarm::AwaitOpenDisks(const std::vector<int>& core) {
       180s, "every disk is opened");
 }
 
+// A segment that a fault has delayed blocks its link until it arrives, so the
+// bounds start then.
+io::Duration LogSwarm::TimeUntilClear(const std::vector<int>& core) {
+  io::Instant clear = world_.now();
+  for (const int i : core) {
+    for (const int other : core) {
+      if (other == i) continue;
+      clear = std::max(clear, log_.network().LastTrouble(
+                                  log_.host(i).ip(), log_.host(other).ip()));
+    }
+  }
+  return clear - world_.now();
+}
+
 // Checks the protocol's bounds for an election, an append, and the convergence
 // of the core. The first 7 s allow for round trips and disks.
 void LogSwarm::AwaitService(const std::vector<int>& core) {
   AwaitOpenDisks(core);
+  // A leader may still step down because of such a segment.
+  const io::Duration blocked = TimeUntilClear(core);
   Await([&] { return CoreLeads(core); }, 7s + Elections(),
         "a majority has a leader");
   // A replica looks every 5 s whether its disk has space again.
   const bool was_full = world_.faults().of(Fault::kDiskFull) > 0;
-  AwaitAppend(core, was_full ? 10s : 5s);
+  AwaitAppend(core, (was_full ? 10s : 5s) +
+                        (blocked > 0s ? blocked + Elections() : 0s));
   AwaitEverything(core);
   ReadBack(core);
 }
@@ -647,24 +670,14 @@ void LogSwarm::AwaitAppend(const std::vector<int>& core, io::Duration at_most) {
 
 void LogSwarm::AwaitEverything(const std::vector<int>& core) {
   uint64_t end = 0;
-  // A segment that a fault has delayed blocks its link until it arrives, so the
-  // bound starts then.
-  io::Instant clear = world_.now();
-  for (const int i : core) {
-    end = std::max(end, log_.progress(i).learned_upto);
-    for (const int other : core) {
-      if (other == i) continue;
-      clear = std::max(clear, log_.network().LastTrouble(
-                                  log_.host(i).ip(), log_.host(other).ip()));
-    }
-  }
+  for (const int i : core) end = std::max(end, log_.progress(i).learned_upto);
   Await(
       [&] {
         return std::all_of(core.begin(), core.end(), [&](int i) {
           return log_.Quarantined(i) || log_.progress(i).learned_upto >= end;
         });
       },
-      5s + (clear - world_.now()),
+      5s + TimeUntilClear(core),
       "every healed replica has learned all entries");
 }
 
