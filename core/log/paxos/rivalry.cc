@@ -64,9 +64,13 @@ std::tuple<bool, bool, bool> RankOfUse(const Claim& claim, const Claim& other) {
 auto RankWithoutAllLogs(const Claim& claim, const Claim& other) {
   const Standing& own = *claim.standing;
   const Use use = UseSinceFork(own, *other.standing);
+  // A clone that has led during its original's reboot, and that lacks a log,
+  // has served nobody.
+  const bool is_idle_clone =
+      own.moved() && !use.moved && own.survey() == Standing::PARTIAL;
   return std::tuple(use.moved && use.changes > 0,
                     HasLed(claim.boot_nonce, other.standing->usage(0)),
-                    own.seniority(), use.changes > 0,
+                    is_idle_clone ? 0 : own.seniority(), use.changes > 0,
                     own.survey() != Standing::PARTIAL);
 }
 

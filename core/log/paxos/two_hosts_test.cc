@@ -99,6 +99,8 @@ Claim ClaimOf(const Host& host) {
   standing.set_has_leader(true);
   standing.set_length(LastMark(host.logs[0]).position());
   standing.set_seniority(host.has_led_for_long ? 3 : 0);
+  standing.set_moved(host.process >= kCloneProcess ||
+                     host.declared == Declared::kMove);
   standing.set_survey(host.stopped == 0 ? Standing::WHOLE : Standing::PARTIAL);
   *standing.add_usage() = host.logs[0];
   for (size_t log = 1; log < kLogs.size(); ++log) {
@@ -136,6 +138,11 @@ bool HasNeverStopped(const Host& host) {
   return host.process == kOriginalProcess;
 }
 
+bool IsIncompleteClone(const Host& host) {
+  return host.process >= kCloneProcess && host.declared == Declared::kNothing &&
+         host.stopped != 0;
+}
+
 // Whether the manual says that `host` goes on beside `other`.
 bool MustGoOn(const Host& host, const Host& other) {
   if (host.declared == Declared::kCopy) return false;
@@ -145,6 +152,9 @@ bool MustGoOn(const Host& host, const Host& other) {
   if ((host.stopped | other.stopped) != 0) {
     if (has_moved && !other_has_moved &&
         (host.changed_since_declared & ~host.stopped) != 0)
+      return true;
+    if (IsIncompleteClone(host)) return false;
+    if (IsIncompleteClone(other) && other.changed == 0 && host.stopped == 0)
       return true;
     return !other.IsMovedAndUsed() && !HasNeverStopped(other) &&
            (HasNeverStopped(host) ||
