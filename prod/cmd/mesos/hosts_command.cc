@@ -57,7 +57,7 @@ has moved, and so outranks its former server if users change both.
 
   --ip=ADDRESS    the new address, if this host has several
   --masters=LIST  the masters' addresses, with commas, if those have changed
-  --copy          for a clone: it loses every dispute with its original
+  --copy          records that it is a clone, whose original goes on
 
 usage: mesos hosts renew [flags]
 example: sudo mesos hosts renew

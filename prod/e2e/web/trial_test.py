@@ -17,6 +17,7 @@ services:
     volumes: [rows:/data]
 volumes: {{rows: }}
 """
+EARLIER = "/var/lib/mesos-agent/meta.old"
 FIND_COPIES = """find /etc/mesos-security* /var/lib/{mesos-*,marathon,chronos} \
     -type f 2>/dev/null || true"""
 
@@ -47,12 +48,12 @@ class TrialTest(fixture.WalkTest):
     def slip_on_production(self):
         self.assert_refuses(self.production, "mesos leave --trial",
                             "not marked as a host of a trial")
-        self.assert_refuses(
-            self.production,
-            'see() { until grep -qsF "$1" log; do sleep 0.2; done; }; '
-            "script -qefc 'env -u CI mesos leave --force' log < <("
-            "see y/N; echo n; see 'N] n')",
-            "is not a trial")
+        cancelled = run(self.production, r"""
+            script -qfc 'env -u CI mesos leave --force' log < <(
+              until grep -qs Ctrl-C log; do sleep 0.2; done
+              printf '\3'; sleep 2)""")
+        self.assertIn("is not marked as a trial", cancelled)
+        self.assertNotIn("has left", cancelled)
         self.assertEqual(
             self.production.run("mesos exec shop/db cat /data/marked-row"),
             "row\n")
@@ -61,11 +62,13 @@ class TrialTest(fixture.WalkTest):
         run(self.joined, """mkdir -p /srv/kept /var/lib/mesos-agent/mounted/here
             touch /srv/kept/file
             mount --bind /srv/kept /var/lib/mesos-agent/mounted/here""")
-        for host in self.joined, self.spare:
+        for host, kept in (self.joined, EARLIER), (self.spare, ""):
             self.assertNotEqual(host.run(FIND_COPIES), "")
-            self.assertIn("deleted", run(host, "mesos leave --trial"))
-            self.assertEqual(host.run(FIND_COPIES), "")
-            self.assertNotIn("sleep", host.run("cat /proc/*/comm || true"))
+            self.assertIn(kept or "keys are deleted.",
+                          run(host, "mesos leave --trial"))
+            self.assertEqual(host.run(FIND_COPIES).strip(), kept)
+            self.assertNotIn("sleep 9999", host.run(
+                r"cat /proc/*/cmdline | tr '\0' ' ' || true"))
         self.assertEqual(self.joined.run("ls /srv/kept"), "file\n")
 
     def test_each_slip_is_refused(self):
@@ -77,6 +80,7 @@ class TrialTest(fixture.WalkTest):
         self.assertEqual(self.spare.run(FIND_COPIES), "")
 
         output = run(self.spare, "mesos restore cluster.backup --trial")
+        run(self.joined, "touch " + EARLIER)
         run(self.joined, re.findall(r"mesos join \S+", output)[1])
         founded.write(self.spare, {"other/compose.yaml": SHOP})
         run(self.spare, "mesos deploy other")

@@ -16,6 +16,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "io/status_macros.h"
 #include "prod/containers/tools/files.h"
 #include "prod/security/secret_files.h"
@@ -27,6 +28,8 @@ namespace fs = std::filesystem;
 
 constexpr char kLockFile[] = "/run/mesos-host.lock";
 constexpr char kDraftKeys[] = "/etc/mesos-security.draft";
+// What the work directories held before a trial. A null byte ends each path.
+constexpr char kBeforeTrialFile[] = "host/before-trial";
 // The master, Marathon and Chronos are in it, and read the same logins.
 constexpr char kLoginsGroup[] = "mesos-logins";
 
@@ -93,18 +96,37 @@ absl::Status MakeKeyDirectory(const fs::path& path) {
   return absl::OkStatus();
 }
 
-// The directory itself stays, because it may be a mount point.
-absl::Status Archive(const fs::path& directory, const std::string& archive) {
-  if (!PathExists(directory)) return absl::OkStatus();
-  std::error_code error;
+// The names in a work directory, without the archives of earlier clusters.
+absl::StatusOr<std::vector<std::string>> ListData(const fs::path& directory) {
   std::vector<std::string> names;
+  if (!PathExists(directory)) return names;
+  std::error_code error;
   for (fs::directory_iterator entry(directory, error), end; entry != end;
        entry.increment(error)) {
     names.push_back(entry->path().filename());
   }
   if (error) return ErrnoStatus(error.value(), directory.string());
+  std::erase_if(names, [](const std::string& name) {
+    return name.starts_with(kArchivePrefix) || name == "lost+found";
+  });
+  return names;
+}
+
+absl::StatusOr<std::string> ListDataOfHost() {
+  std::string paths;
+  for (const HostService& service : ServicesOf(hosts::Role::kMaster)) {
+    ASSIGN_OR_RETURN(const auto names, ListData(service.state));
+    for (const std::string& name : names)
+      paths += service.state + "/" + name + '\0';
+  }
+  return paths;
+}
+
+// The directory itself stays, because it may be a mount point.
+absl::Status Archive(const fs::path& directory, const std::string& archive) {
+  if (!PathExists(directory) || archive.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto names, ListData(directory));
   for (const std::string& name : names) {
-    if (name.starts_with(kArchivePrefix) || name == "lost+found") continue;
     RETURN_IF_ERROR(MakePrivateDirectory(directory / archive));
     RETURN_IF_ERROR(MovePath(directory / name, directory / archive / name));
   }
@@ -112,12 +134,12 @@ absl::Status Archive(const fs::path& directory, const std::string& archive) {
 }
 
 // A deletion must not follow a mount into files that belong to someone else.
-absl::Status DetachMountsBelow(const std::string& directory) {
+absl::Status DetachMounts(const std::string& tree) {
   FILE* const table = setmntent("/proc/self/mounts", "re");
   if (table == nullptr) return ErrnoStatus(errno, "cannot list the mounts");
   std::vector<std::string> mounts;
   while (const mntent* entry = getmntent(table)) {
-    if (absl::StartsWith(entry->mnt_dir, directory + "/"))
+    if (absl::StartsWith(absl::StrCat(entry->mnt_dir, "/"), tree + "/"))
       mounts.insert(mounts.begin(), entry->mnt_dir);
   }
   endmntent(table);
@@ -181,6 +203,9 @@ absl::Status InstallKeys(hosts::Files files) {
   const bool is_new = !PathExists(KeyPath(hosts::kIdentityFile));
   const fs::path root = is_new ? kDraftKeys : hosts::kDefaultDirectory;
   if (is_new) RETURN_IF_ERROR(RemoveTree(root));
+  if (is_new && files.contains(kTrialFile)) {
+    ASSIGN_OR_RETURN(files[kBeforeTrialFile], ListDataOfHost());
+  }
   hosts::Files open;
   hosts::Files secret;
   for (auto& [name, content] : files) {
@@ -207,20 +232,26 @@ absl::Status InstallSettings(const HostPlan& plan) {
   return ReplaceFiles(files, 0644);
 }
 
-absl::Status DeleteHostData(hosts::Role role) {
-  // The name is fixed, so that a repeated command finds what is left.
-  const std::string doomed = absl::StrCat(kArchivePrefix, "trial");
+absl::StatusOr<std::vector<std::string>> DeleteDataOfTrial(hosts::Role role) {
+  ASSIGN_OR_RETURN(const auto text, ReadSmallFile(KeyPath(kBeforeTrialFile)));
+  const std::set<std::string> earlier = absl::StrSplit(text, '\0');
+  std::vector<std::string> kept;
   for (const HostService& service : ServicesOf(role)) {
-    if (!PathExists(service.state)) continue;
-    // The table of mounts has no symbolic links.
-    std::error_code error;
-    const fs::path directory = fs::canonical(service.state, error);
-    if (error) return ErrnoStatus(error.value(), service.state);
-    RETURN_IF_ERROR(Archive(directory, doomed));
-    RETURN_IF_ERROR(DetachMountsBelow(directory / doomed));
-    RETURN_IF_ERROR(RemoveTree(directory / doomed));
+    ASSIGN_OR_RETURN(const auto names, ListData(service.state));
+    for (const std::string& name : names) {
+      if (earlier.contains(service.state + "/" + name)) {
+        kept.push_back(service.state + "/" + name);
+        continue;
+      }
+      // The table of mounts has no symbolic links.
+      std::error_code error;
+      const fs::path path = fs::canonical(service.state, error) / name;
+      if (error) return ErrnoStatus(error.value(), service.state);
+      RETURN_IF_ERROR(DetachMounts(path));
+      RETURN_IF_ERROR(RemoveTree(path));
+    }
   }
-  return absl::OkStatus();
+  return kept;
 }
 
 absl::Status RemoveHostFiles(hosts::Role role, const std::string& archive,

@@ -46,20 +46,22 @@ struct LocalMember {
 absl::StatusOr<std::optional<LocalMember>> ReadLocalMember();
 
 // Writes to the directory of keys. A file in a subdirectory is never replaced,
-// because the operator may have edited it.
+// because the operator may have edited it. The first keys of a trial also
+// record what the work directories hold.
 absl::Status InstallKeys(hosts::Files files);
 // Writes the LogSettings, and those others that are missing.
 absl::Status InstallSettings(const HostPlan& plan);
 
 // Removes the settings and the keys, and moves the content of each work
 // directory into its subdirectory `archive`. With `keep_keys`, the directory of
-// keys only gets `archive` as a suffix.
+// keys only gets `archive` as a suffix. An empty `archive` moves no data.
 absl::Status RemoveHostFiles(hosts::Role role, const std::string& archive,
                              bool keep_keys);
 inline constexpr char kArchivePrefix[] = "left-";
-// Deletes the content of each work directory, except for the archives of
-// earlier clusters. It first detaches whatever is mounted there.
-absl::Status DeleteHostData(hosts::Role role);
+// Deletes what a trial has added to the work directories, after it has detached
+// whatever is mounted there. Returns the paths that were there before, and
+// stay.
+absl::StatusOr<std::vector<std::string>> DeleteDataOfTrial(hosts::Role role);
 
 }  // namespace quorate::prod
 

@@ -1,12 +1,14 @@
 #include "prod/cmd/mesos/hosts/leave_command.h"
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/table.h"
@@ -41,7 +43,7 @@ master must be dead for this.
   --wait=TIME       exit with 3 if the moves take longer; they go on
   --force           only clear this host and kill its instances, without asking
                     the cluster: for a host that was removed, or the last one.
-                    Its keys are moved aside too. On a terminal, it asks first
+                    Its keys are moved aside too. On a terminal, it warns first
   --trial           clear this host of a trial, and delete its data and keys;
                     any other host refuses
 )";
@@ -112,30 +114,36 @@ std::string EndTrialHere(Session& session) {
   if (!PathExists(KeyPath(kTrialFile))) {
     session.Fail(name +
                  " is not marked as a host of a trial, so nothing was changed; "
-                 "run this on the host of 'mesos restore --trial'");
+                 "a trial that release 3.4 has made needs --force");
   }
   RequireOk(session, InstallKeys({{kLeavingFile, ""}}));
   RequireOk(session, StopUnits(session, member.role));
-  RequireOk(session, DeleteHostData(member.role));
-  RequireOk(session, RemoveHostFiles(member.role, kArchivePrefix,
-                                     /*keep_keys=*/false));
-  return name + " has left the trial. Its data and keys are deleted.";
+  const auto kept = session.Check(DeleteDataOfTrial(member.role));
+  RequireOk(session, RemoveHostFiles(member.role, "", /*keep_keys=*/false));
+  if (kept.empty())
+    return name + " has left the trial. Its data and keys are deleted.";
+  return absl::StrCat(name,
+                      " has left the trial. Its keys and data are deleted, "
+                      "except for any in these paths, which are older: ",
+                      cli::Printable(absl::StrJoin(kept, ", ")));
 }
 
-// --force asks no master, so it cannot know what depends on this host.
-void ConfirmForce(Session& session, const LocalMember& member) {
-  if (PathExists(KeyPath(kTrialFile)) ||
+// --force asks no master, so it cannot know what depends on this host. A
+// question would stop the scripts that run it on a terminal, so it only pauses.
+void WarnOfForce(Session& session, const LocalMember& member) {
+  if (!session.shell().IsInteractive() || PathExists(KeyPath(kTrialFile)) ||
       std::ranges::none_of(session.Check(ReadUnits(session, member.role)),
                            &UnitState::running))
     return;
-  cli::commands::RequireConsent(
-      session,
-      absl::StrCat(member.identity.enrollment.name,
-                   " runs in a cluster that is not a trial. --force kills its "
-                   "instances at once",
-                   member.role == hosts::Role::kMaster
-                       ? ", and can leave the masters without a quorum."
-                       : "."));
+  session.Note(absl::StrCat(
+      "warning: ", member.identity.enrollment.name,
+      " runs in a cluster, and is not marked as a trial. --force kills its "
+      "instances",
+      member.role == hosts::Role::kMaster
+          ? ", and can leave the masters without a quorum"
+          : "",
+      ".\nPress Ctrl-C within 15 s to cancel."));
+  session.Sleep(std::chrono::seconds(15));
 }
 
 // Returns a sentence that says where the data is.
@@ -143,7 +151,7 @@ std::string LeaveThisHost(Session& session, const LeaveFlags& flags) {
   const UniqueFd lock = session.Check(LockHost());
   const LocalMember member = RequireMember(session);
   const hosts::Enrollment& host = member.identity.enrollment;
-  if (flags.force) ConfirmForce(session, member);
+  if (flags.force) WarnOfForce(session, member);
   if (!flags.force && !PathExists(KeyPath(kLeavingFile))) {
     RequireOwnCluster(session, member);
     if (session.authorization().empty()) {

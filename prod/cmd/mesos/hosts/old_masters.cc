@@ -77,10 +77,11 @@ void RequireMasterHostsOff(Session& session,
            masters, "/health"))
     running.push_back(address);
   if (running.empty()) return;
-  RefuseSecondCopy(session, running,
-                   "If the other masters are lost, 'mesos recover' on that "
-                   "host loses less than a restore. To replace the cluster, "
-                   "switch its master hosts off and repeat this command.");
+  RefuseSecondCopy(
+      session, running,
+      "If the other masters are lost, 'mesos recover' on that "
+      "host loses less than a restore. To replace the cluster, "
+      "stop its masters, Marathon and Chronos, and repeat this command.");
 }
 
 void RequireLastLeaderOff(Session& session,

@@ -148,8 +148,8 @@ void DeclareToLogs(Session& session, const std::string& ip) {
                                    reply->message()});
   }
   session.Progress(
-      is_copy ? "recorded that this host is a copy; it stops whenever it "
-                "reaches its original"
+      is_copy ? "recorded that this host is a copy; its master stops when it "
+                "reaches the original"
               : "recorded the move; keep the former server off, because it "
                 "gives way once users change this one");
 }

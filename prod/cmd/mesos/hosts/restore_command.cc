@@ -282,6 +282,7 @@ hosts::SharedFiles KeysToRestore(Session& session, const OpenedBackup& opened,
     shared.files[kTrialFile] = "This host belongs to a trial.\n";
     return shared;
   }
+  shared.files.erase(kTrialFile);
   MakeDownloadDirectory(session);
   const std::string authority = absl::StrCat(kDownloadDirectory, "/ca.pem");
   RequireStep(session,

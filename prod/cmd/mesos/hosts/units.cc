@@ -31,11 +31,22 @@ absl::StatusOr<std::string> Systemctl(Session& session,
   return RunHostTool(session, std::move(words));
 }
 
+// systemctl fails if a task's cgroup disappears while it walks the tree, so the
+// signal is repeated.
+absl::Status SignalContainers(Session& session, const std::string& signal) {
+  constexpr int kAttempts = 5;
+  for (int attempt = 1;; ++attempt) {
+    const auto sent = RunHostTool(
+        session, {"systemctl", "kill", "--signal=" + signal, kContainersUnit});
+    if (sent.ok() || attempt == kAttempts) return sent.status();
+    session.Sleep(std::chrono::milliseconds(200));
+  }
+}
+
 // systemd would wait for 90 s for a task that ignores SIGTERM, and the next
 // agent of this host with it.
 absl::Status EndContainers(Session& session) {
-  RETURN_IF_ERROR(
-      RunHostTool(session, {"systemctl", "kill", kContainersUnit}).status());
+  RETURN_IF_ERROR(SignalContainers(session, "TERM"));
   const io::Instant deadline = session.loop().Now() + std::chrono::seconds(10);
   while (session.loop().Now() < deadline) {
     session.Sleep(std::chrono::milliseconds(200));
@@ -45,9 +56,7 @@ absl::Status EndContainers(Session& session) {
     RETURN_IF_ERROR(state.status());
     if (!absl::StrContains(*state, "deactivating")) return absl::OkStatus();
   }
-  return RunHostTool(session,
-                     {"systemctl", "kill", "--signal=KILL", kContainersUnit})
-      .status();
+  return SignalContainers(session, "KILL");
 }
 
 // The namespaces of tasks outlast their processes.

@@ -160,10 +160,7 @@ export function TrialNotice() {
   if (!useStore(isTrial)) return null;
   return (
     <Notice tone="warn" title="This cluster is a trial">
-      <p>
-        It was restored from a backup, and changes here do not reach the original.{" "}
-        <code>mesos leave --trial</code> deletes it.
-      </p>
+      <p>It was restored from a backup, and changes here do not reach the original.</p>
     </Notice>
   );
 }
