@@ -49,8 +49,8 @@ class Demand {
   void ReadAll();
   bool SaysAnything();
   bool SaysWhy();
-  std::vector<std::string> MissingForMajority();
-  bool Named(const std::string& explanation);
+  std::vector<std::string> MissingForMajority(std::vector<std::string> missing);
+  bool Named(const log::LogStatus& view);
 
   World& world_;
   LogCluster& log_;
@@ -156,9 +156,10 @@ bool Demand::SaysAnything() {
   return !any_replica;
 }
 
-// The members that are gone or quarantined, if the others are no majority.
-std::vector<std::string> Demand::MissingForMajority() {
-  std::vector<std::string> missing = log_.agreement().members();
+// Keeps the members that are gone or quarantined, if the others are no
+// majority.
+std::vector<std::string> Demand::MissingForMajority(
+    std::vector<std::string> missing) {
   const size_t members = missing.size();
   for (int i = 0; i < log_.size(); ++i) {
     if (log_.retired(i) || log_.Quarantined(i)) continue;
@@ -168,7 +169,8 @@ std::vector<std::string> Demand::MissingForMajority() {
   return missing;
 }
 
-bool Demand::Named(const std::string& explanation) {
+bool Demand::Named(const log::LogStatus& view) {
+  const std::string& explanation = view.explanation;
   std::vector<std::string> members = prognosis_.missing_members;
   if (prognosis_.missing_position) {
     // The log may stop earlier, at an entry that survives but that no replica
@@ -185,7 +187,9 @@ bool Demand::Named(const std::string& explanation) {
       return true;
     }
     // Without a majority, no replica gets far enough to miss the entry.
-    members = MissingForMajority();
+    members = MissingForMajority(log_.agreement().members());
+    // The latest change of the members may be among the lost entries.
+    if (members.empty()) members = MissingForMajority(view.members);
   }
   for (const std::string& member : members) {
     const std::string id =
@@ -204,7 +208,7 @@ bool Demand::SaysWhy() {
     if (view.state == State::kOpening || view.state == State::kFollowing ||
         view.state == State::kElecting || view.state == State::kLeading) {
       any_replica = true;
-      if (Named(view.explanation)) return true;
+      if (Named(view)) return true;
     }
   }
   return !any_replica;
