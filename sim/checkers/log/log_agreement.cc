@@ -390,7 +390,7 @@ void LogAgreement::CheckOpenProposals(uint64_t position,
   }
 }
 
-// A later ballot may have to finish a change, whoever answers by then.
+// New members need enough promises, because a later ballot may finish a change.
 void LogAgreement::ProposedMembers(const log::Write& write) {
   log::Config config;
   CHECK(config.ParseFromString(write.entry().payload(0)));
