@@ -42,7 +42,7 @@ const Mutation kMutations[] = {
      "learned what no quorum has voted for"},
     {Bug::kQuorumOfFlag, "the quorum is what --quorum says",
      "Members.AQuorumOfOneDecidesNothing",
-     "learned what no quorum has voted for"},
+     "without the promises of a quorum"},
     {NamedBug("log.recorded_members_not_dialed"),
      "a joined replica dials only the hosts that it knew at first",
      "HostLogs.HostsThatJoinAtOnceOutliveTheFounder",

@@ -125,7 +125,9 @@ SCENARIO(MarathonFaults, TasksOfAReturningAgentAreKilledAsOrphans) {
   EXPECT_NOW(absent != nullptr);
   s.cluster.Cut({*absent}, s.cluster.Others(*absent));
   EXPECT_SOON(s.marathon.truth().Of(app.id).size() > 3, 5min);
-  // The next leader has never known the tasks that come back.
+  // Marathon forgets an instance once its replacement works, so the next leader
+  // has never known the tasks that come back.
+  world.RunFor(1min);
   FrameworkHostNode& old = s.group.AwaitLeader();
   old.Kill();
   s.group.AwaitLeaderOtherThan(old);
