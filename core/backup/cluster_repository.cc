@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
@@ -20,6 +21,9 @@ constexpr char kMakerTag[] = "of";
 // Its cluster has made all earlier snapshots that lack kMakerTag. This saves
 // reading them again for each backup.
 constexpr char kHeirTag[] = "heir";
+// The generation of the masters' log, which each restore raises.
+constexpr char kCopyTag[] = "copy";
+constexpr char kFirstCopy[] = "0";
 // It grows with each backup, whatever the clocks say.
 constexpr char kOrderTag[] = "order";
 constexpr char kPeriodTag[] = "period";
@@ -63,12 +67,20 @@ const char* DoubtAbout(const Snapshot& snapshot) {
              : "it was late, lacks a built image, or met a damaged repository";
 }
 
+absl::StatusOr<store::State> KeysOfMasters(absl::string_view bytes) {
+  ASSIGN_OR_RETURN(Parts parts, DecodeCluster(bytes));
+  return store::DecodeBackup(kMastersPart, parts[kMastersPart]);
+}
+
+absl::StatusOr<std::string> CopyOfBackup(absl::string_view bytes) {
+  ASSIGN_OR_RETURN(store::State keys, KeysOfMasters(bytes));
+  return keys.try_emplace("generation", kFirstCopy).first->second;
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> ClusterOfBackup(absl::string_view bytes) {
-  ASSIGN_OR_RETURN(Parts parts, DecodeCluster(bytes));
-  ASSIGN_OR_RETURN(store::State keys,
-                   store::DecodeBackup(kMastersPart, parts[kMastersPart]));
+  ASSIGN_OR_RETURN(store::State keys, KeysOfMasters(bytes));
   if (keys["cluster_id"].empty())
     return absl::DataLossError("the backup of the masters is incomplete");
   return absl::BytesToHexString(
@@ -105,6 +117,39 @@ std::string ClusterRepository::ClusterOf(const Snapshot& snapshot) const {
   return unnamed_.contains(snapshot.id) ? unnamed_.at(snapshot.id) : "";
 }
 
+// An earlier release writes no kCopyTag. Its file is read only if it follows a
+// tagged snapshot, since it can otherwise be no rival's.
+Rivals ClusterRepository::RivalsOf(const Snapshot& own) const {
+  std::vector<std::string> copies;
+  std::vector<size_t> indexes;
+  std::string own_copy;
+  bool follows_tag = false;
+  for (size_t i = snapshots_.size(); i-- > 0;) {
+    const Snapshot& each = snapshots_[i];
+    if (ClusterOf(each) != ClusterOf(own)) continue;
+    absl::StatusOr<std::string> copy = kFirstCopy;
+    if (each.tags.contains(kCopyTag)) {
+      copy = each.tags.at(kCopyTag);
+      follows_tag = true;
+    } else if (follows_tag) {
+      copy = restic_.Read(each.id);
+      if (copy.ok()) copy = CopyOfBackup(*copy);
+    }
+    if (!copy.ok()) {
+      note_(absl::StrCat("warning: the backup ", each.id,
+                         " cannot be read: ", copy.status().message()));
+      continue;
+    }
+    if (&each == &own) own_copy = *copy;
+    copies.insert(copies.begin(), *copy);
+    indexes.insert(indexes.begin(), i);
+  }
+  Rivals rivals = Rivals::Of(own_copy, copies);
+  for (const size_t i : std::exchange(rivals.backups, {}))
+    rivals.backups.insert(indexes[i]);
+  return rivals;
+}
+
 // A part that has failed is read again, since no spare backup is counted.
 absl::Status ClusterRepository::CheckNextPart(
     const std::string& cluster) const {
@@ -120,12 +165,15 @@ absl::Status ClusterRepository::CheckNextPart(
 absl::StatusOr<ClusterRepository::Soundness> ClusterRepository::Add(
     const Addition& addition) {
   ASSIGN_OR_RETURN(const std::string cluster, ClusterOfBackup(addition.bytes));
+  ASSIGN_OR_RETURN(const std::string copy, CopyOfBackup(addition.bytes));
   RETURN_IF_ERROR(restic_.RemoveStaleLocks());
   RETURN_IF_ERROR(List());
   ReadUnnamed();
   const int64_t order = snapshots_.empty() ? 1 : OrderOf(snapshots_[0]) + 1;
-  Restic::Tags tags = {
-      {kMakerTag, cluster}, {kOrderTag, absl::StrCat(order)}, {kHeirTag, ""}};
+  Restic::Tags tags = {{kMakerTag, cluster},
+                       {kCopyTag, copy},
+                       {kOrderTag, absl::StrCat(order)},
+                       {kHeirTag, ""}};
   std::string parent;
   bool is_shared = false;
   for (const Snapshot& each : snapshots_) {
@@ -151,23 +199,31 @@ absl::StatusOr<ClusterRepository::Soundness> ClusterRepository::Add(
   if (addition.lacks_image) tags[kLacksImageTag];
   if (addition.as.period) tags[kPeriodTag] = absl::StrCat(*addition.as.period);
   RETURN_IF_ERROR(restic_.Upload(addition.bytes, tags, parent));
-  RETURN_IF_ERROR(ReadBack(cluster, tags.contains(kExtraTag)));
+  RETURN_IF_ERROR(ReadBack(cluster, copy, tags.contains(kExtraTag)));
   return check.ok() ? Soundness::kSound : Soundness::kDamaged;
 }
 
 absl::Status ClusterRepository::Resume(const std::string& cluster) {
   RETURN_IF_ERROR(restic_.RemoveStaleLocks());
-  return ReadBack(cluster, /*is_extra=*/false);
+  return ReadBack(cluster, "", /*is_extra=*/false);
 }
 
 absl::Status ClusterRepository::ReadBack(const std::string& cluster,
+                                         const std::string& copy,
                                          bool is_extra) {
   RETURN_IF_ERROR(List());
   ReadUnnamed();
   for (made_ = 0; made_ < snapshots_.size(); ++made_) {
     const Snapshot& each = snapshots_[made_];
-    if (ClusterOf(each) == cluster && each.tags.contains(kExtraTag) == is_extra)
-      return restic_.Read(each.id).status();
+    if (ClusterOf(each) != cluster ||
+        each.tags.contains(kExtraTag) != is_extra ||
+        (!copy.empty() &&
+         (!each.tags.contains(kCopyTag) || each.tags.at(kCopyTag) != copy)))
+      continue;
+    rivals_ = RivalsOf(each);
+    if (has_rival())
+      note_(absl::StrCat("warning: ", kSecondCopy, "; ", kSecondCopyRemedy));
+    return restic_.Read(each.id).status();
   }
   return absl::DataLossError("the repository lacks the last backup");
 }
@@ -179,10 +235,12 @@ absl::Status ClusterRepository::RemoveDisplaced(Retention retention) {
   std::vector<Retained> earlier;
   for (size_t i = made_ + 1; i < snapshots_.size(); ++i) {
     const Snapshot& each = snapshots_[i];
-    earlier.push_back(RetainedOf(each, ClusterOf(each) == ClusterOf(made)));
+    earlier.push_back(RetainedOf(each, ClusterOf(each) == ClusterOf(made) &&
+                                           !rivals_.backups.contains(i)));
   }
   std::vector<std::string> ids;
-  for (const size_t i : Displaced(RetainedOf(made, true), earlier, retention))
+  for (const size_t i :
+       Displaced(RetainedOf(made, true), earlier, rivals_.Limit(retention)))
     ids.push_back(snapshots_[made_ + 1 + i].id);
   if (ids.empty()) return absl::OkStatus();
   return restic_.Forget(ids, /*prunes=*/!made.tags.contains(kDamageTag));
@@ -194,6 +252,8 @@ std::string ClusterRepository::Listing() const {
     absl::StrAppend(&text, "\n  ", each.id, "  ", each.time);
     if (!ClusterOf(each).empty())
       absl::StrAppend(&text, "  cluster ", ClusterOf(each));
+    if (each.tags.contains(kCopyTag) && each.tags.at(kCopyTag) != kFirstCopy)
+      absl::StrAppend(&text, "  restored copy ", each.tags.at(kCopyTag));
     if (const char* doubt = DoubtAbout(each))
       absl::StrAppend(&text, "  (", doubt, ")");
   }
@@ -216,6 +276,12 @@ absl::StatusOr<Snapshot> ClusterRepository::Choose(const std::string& id) {
           Listing()));
     }
     chosen = snapshots_.begin();
+    if (chosen != snapshots_.end() && RivalsOf(*chosen).one_runs) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "two copies of the cluster have written to the repository side by "
+          "side; add --backup=ID with the latest of the one that was in use:",
+          Listing()));
+    }
   }
   if (chosen == snapshots_.end()) {
     return absl::NotFoundError(

@@ -5,8 +5,9 @@
 //   RETURN_IF_ERROR(repository.Add({.bytes = file}).status());
 //   RETURN_IF_ERROR(repository.RemoveDisplaced({.keep = 14}));
 //
-// A snapshot has the file of `mesos backup`, and a tag with its cluster. Those
-// of release 3.3 lack the tag, so their files are read instead.
+// A snapshot has the file of `mesos backup`, and tags with its cluster and the
+// copy of that cluster (see Rivals). Those of earlier releases lack the tags,
+// so their files are read instead.
 
 #ifndef QUORATE_CORE_BACKUP_CLUSTER_REPOSITORY_H_
 #define QUORATE_CORE_BACKUP_CLUSTER_REPOSITORY_H_
@@ -76,17 +77,22 @@ class ClusterRepository {
   absl::Status Resume(const std::string& cluster);
   // Removes what that backup displaces. Add or Resume has succeeded.
   absl::Status RemoveDisplaced(Retention retention);
+  // Whether Add or Resume has found that another copy of the cluster runs.
+  bool has_rival() const { return rivals_.one_runs; }
 
-  // The backup to restore. `id` may be "latest", unless several clusters have
-  // backups here. It writes nothing.
+  // The backup to restore. `id` may be "latest", unless several clusters, or
+  // two running copies of one, have backups here. It writes nothing.
   absl::StatusOr<Restic::Snapshot> Choose(const std::string& id);
 
  private:
   absl::Status List();
   void ReadUnnamed();
   std::string ClusterOf(const Restic::Snapshot& snapshot) const;
+  Rivals RivalsOf(const Restic::Snapshot& own) const;
   absl::Status CheckNextPart(const std::string& cluster) const;
-  absl::Status ReadBack(const std::string& cluster, bool is_extra);
+  // An empty `copy` stands for any.
+  absl::Status ReadBack(const std::string& cluster, const std::string& copy,
+                        bool is_extra);
   std::string Listing() const;
 
   Restic& restic_;
@@ -95,6 +101,7 @@ class ClusterRepository {
   // The clusters of the snapshots without that tag, by id. Empty if unreadable.
   std::map<std::string, std::string> unnamed_;
   size_t made_ = 0;  // The index of the snapshot that was read back.
+  Rivals rivals_;    // Its indexes are those of `snapshots_`.
 };
 
 }  // namespace quorate::backup

@@ -20,8 +20,8 @@ class ClusterRepositoryTest : public testing::Test {
   // Returns the ids that are left.
   std::string BackUp(const std::string& cluster, int keep,
                      ClusterRepository::Addition addition = {}) {
-    const std::string masters =
-        store::EncodeBackup(kMastersPart, {{"cluster_id", cluster}});
+    const std::string masters = store::EncodeBackup(
+        kMastersPart, {{"cluster_id", cluster}, {"generation", generation_}});
     addition.bytes = EncodeCluster({{kMastersPart, masters}}).value();
     ClusterRepository repository = Open();
     EXPECT_EQ(repository.Add(addition).status(), absl::OkStatus());
@@ -30,10 +30,20 @@ class ClusterRepositoryTest : public testing::Test {
     for (const auto& each : restic_.snapshots) ids += each.id;
     return ids;
   }
+  // Each letter of `copies` is a backup by that copy of one cluster.
+  std::string BackUpCopies(absl::string_view copies, int keep) {
+    std::string ids;
+    for (const char copy : copies) {
+      generation_ = absl::StrCat(copy - 'a');
+      ids = BackUp("own", keep);
+    }
+    return ids;
+  }
   bool Says(const char* text) const { return absl::StrContains(notes_, text); }
 
   MemoryRestic restic_;
   std::string notes_;
+  std::string generation_ = "0";
 };
 
 TEST_F(ClusterRepositoryTest, ANewClusterNeitherRemovesNorOutranksALostOne) {
@@ -49,6 +59,42 @@ TEST_F(ClusterRepositoryTest, ANewClusterNeitherRemovesNorOutranksALostOne) {
     EXPECT_EQ(Open().Choose("1")->id, "1");
     EXPECT_EQ(BackUp("lost", 1), "34");
   }
+}
+
+TEST_F(ClusterRepositoryTest, TwoCopiesThatTakeTurnsRemoveNothing) {
+  EXPECT_EQ(BackUpCopies("abbaabba", 1), "12345678");
+  EXPECT_TRUE(Says("another copy"));
+  EXPECT_TRUE(absl::IsFailedPrecondition(Open().Choose("latest").status()));
+  EXPECT_EQ(BackUpCopies("a", 1), "123456789");
+  // The backups of a later copy may be all that is left of its work.
+  EXPECT_EQ(BackUpCopies("a", 1), "23678910");
+  EXPECT_EQ(notes_, "");
+  EXPECT_EQ(Open().Choose("latest")->id, "10");
+  EXPECT_EQ(BackUpCopies("a", 1), "236791011");
+}
+
+TEST_F(ClusterRepositoryTest, AnOriginalThatReturnsIsNotTheLatest) {
+  EXPECT_EQ(BackUpCopies("abbba", 1), "45");
+  EXPECT_TRUE(Says("another copy"));
+  EXPECT_TRUE(absl::IsFailedPrecondition(Open().Choose("latest").status()));
+}
+
+TEST_F(ClusterRepositoryTest, ARestoredClusterContinuesItsOriginalsBackups) {
+  EXPECT_EQ(BackUpCopies("aaabb", 3), "12345");
+  EXPECT_EQ(notes_, "");
+  EXPECT_EQ(Open().Choose("latest")->id, "5");
+  EXPECT_EQ(BackUpCopies("b", 3), "456");
+}
+
+TEST_F(ClusterRepositoryTest, OnlyTheFileOfAnEarlierReleaseNamesItsCopy) {
+  BackUpCopies("bb", 9);
+  restic_.DropNewTags();
+  BackUpCopies("b", 9);
+  EXPECT_EQ(notes_, "");
+  BackUpCopies("a", 9);
+  restic_.DropNewTags();
+  BackUpCopies("b", 9);
+  EXPECT_TRUE(Says("another copy"));
 }
 
 TEST_F(ClusterRepositoryTest, BackupsWithoutATagAreReadOnceAndExpire) {

@@ -1,6 +1,8 @@
 #include "core/backup/retention.h"
 
+#include <algorithm>
 #include <cstdlib>
+#include <utility>
 
 namespace quorate::backup {
 namespace {
@@ -48,6 +50,35 @@ std::set<size_t> Displaced(const Retained& made,
     }
   }
   return displaced;
+}
+
+Rivals Rivals::Of(const std::string& own,
+                  const std::vector<std::string>& copies) {
+  Rivals rivals;
+  const int64_t all_own = std::ranges::count(copies, own);
+  int64_t later_own = 0;
+  for (size_t i = 0; i < copies.size(); ++i) {
+    if (copies[i] == own) {
+      ++later_own;
+      continue;
+    }
+    const bool is_rival =
+        later_own < all_own ||
+        std::pair(copies[i].size(), copies[i]) > std::pair(own.size(), own);
+    const bool is_recent = later_own < kBackupsToOutlast;
+    if (is_rival) rivals.backups.insert(i);
+    rivals.one_runs |= is_rival && is_recent;
+    rivals.one_may_run |= is_recent;
+  }
+  return rivals;
+}
+
+// The backups that have outlasted a rival stay, as the record of that.
+Retention Rivals::Limit(Retention retention) const {
+  if (one_may_run) retention.keep = 0;
+  if (retention.keep > 0 && !backups.empty())
+    retention.keep = std::max<int64_t>(retention.keep, kBackupsToOutlast);
+  return retention;
 }
 
 }  // namespace quorate::backup

@@ -50,6 +50,36 @@ std::set<size_t> Displaced(const Retained& made,
                            const std::vector<Retained>& earlier,
                            Retention retention);
 
+// A restore makes a new *copy* of a cluster, which has the same name in the
+// repositories. Another copy is a rival if it was made later than this one, or
+// writes after this one has begun.
+struct Rivals {
+  // Another copy counts as running until this one has made so many backups
+  // after its last. With fewer, two copies that take turns could be missed.
+  static constexpr int kBackupsToOutlast = 3;
+
+  // `copies` names the maker of each backup of one cluster, the latest first.
+  // The names are decimal numbers that grow with each restore, or empty.
+  static Rivals Of(const std::string& own,
+                   const std::vector<std::string>& copies);
+
+  // Keeps everything while another copy may run.
+  Retention Limit(Retention retention) const;
+
+  std::set<size_t> backups;  // Indexes into `copies`.
+  bool one_runs = false;
+  // This also holds just after a restore, whose original may still run.
+  bool one_may_run = false;
+};
+
+// The summary and the remedy for Rivals::one_runs.
+inline constexpr char kSecondCopy[] =
+    "another copy of this cluster writes to the same repository, so no backup "
+    "is removed";
+inline constexpr char kSecondCopyRemedy[] =
+    "find the hosts of a mistaken restore or of the original, and switch one "
+    "copy off; this ends three backups later";
+
 // The warning for a location that has backups which are not `is_own`.
 inline constexpr char kSharedLocation[] =
     "this location also has backups that this cluster has not made, and leaves "

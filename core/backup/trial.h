@@ -12,7 +12,7 @@
 
 namespace quorate::backup {
 
-// The key of a Trial, in the registry and in Marathon's store.
+// The key of a Trial, in the registry and in the frameworks' stores.
 inline constexpr char kTrialKey[] = "trial";
 // In the registry, a name follows this prefix. The value is the
 // problems::Receiver of a webhook that gets no messages.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/backup/trial.h"
 #include "core/base/mutation.h"
 #include "core/base/version.h"
 #include "core/chronos/facts.h"
@@ -233,6 +234,7 @@ std::string Leader::InfoJson() const {
   out.Key("cluster").String(process_.options.cluster_name);
   out.Key("leader").String(process_.shell.address());
   out.Key("subscribed").Bool(session_.subscribed());
+  if (store_.state().contains(backup::kTrialKey)) out.Key("trial").Bool(true);
   out.Key("frameworkId").String(engine_.table().framework_id());
   if (!session_.master().empty()) {
     out.Key("masterUrl")

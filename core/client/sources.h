@@ -76,6 +76,11 @@ struct Source : SourceSettings {
   int64_t cpus = 0;
   int64_t mem = 0;
 
+  // After a restore of the cluster, a head other than `commit` waits for a
+  // user.
+  bool is_restored = false;
+  int64_t attempt = 1;  // That of the running build.
+
   void Read(const Field& in) {
     SourceSettings::Read(in);
     in.Required("id", id);
@@ -91,6 +96,8 @@ struct Source : SourceSettings {
     in.Optional("busy", is_busy);
     in.Optional("retries", retries);
     in.Optional("paused", is_paused);
+    in.Optional("restored", is_restored);
+    in.Optional("attempt", attempt);
     in.Optional("overruling", is_overruling);
     in.Optional("waitingCommit", waiting_commit);
     in.Optional("error", error);

@@ -39,6 +39,7 @@ void VolumeBackups::Read(const Field& in) {
   in.Required("lastError", last_error);
   in.Required("ids", ids);
   in.Optional("sameDisk", same_disk);
+  in.Optional("secondCopy", has_rival);
   in.Optional("scope", scope);
   in.Optional("atSeconds", at_seconds);
   in.Optional("companions", companions);

@@ -58,6 +58,7 @@ struct VolumeBackups {
   int64_t at_seconds = -1;  // The time of day in UTC, if there is one.
   // False for a volume that is deleted, or awaits its first use or its import.
   bool has_data = true;
+  bool has_rival = false;  // See backup::Rivals.
 
   void Read(const Field& in);
 };

@@ -9,13 +9,12 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/haproxy/health_path.h"
 #include "io/clock.h"
 
 namespace quorate::haproxy {
 
-// This path of the virtual hosts answers 503 while the first variable is 1, and
-// sets the second.
-inline constexpr char kHealthPath[] = "/_quorate/health";
+// kHealthPath answers 503 while the first variable is 1, and sets the second.
 inline constexpr char kUnfitVariable[] = "proc.unfit";
 inline constexpr char kProbedVariable[] = "proc.probed";
 // A reload clears those. Without the first, the path answers 503 until the Unix

@@ -81,6 +81,8 @@ enum class Remedy {
   kGiveUpVolume,
   kListTransfers,
   kPauseCommits,
+  kDeployHead,
+  kTakeFloatingAddress,
   kCount,
 };
 
@@ -132,6 +134,8 @@ inline constexpr RemedyCommand kSimulatedRemedies[] = {
     {Remedy::kCancelOperation, "operations cancel $0"},
     {Remedy::kShowBuildLog, "follow $0"},
     {Remedy::kPauseCommits, "follow $0 --pause"},
+    {Remedy::kDeployHead, "follow $0 --now"},
+    {Remedy::kTakeFloatingAddress, "balancer --floating-address=$0"},
     {Remedy::kSetMember, "user set USER --team=$0:$1"},
     {Remedy::kGrantToTeam, "team set $0 KEY+=ENTRY"},
     {Remedy::kGiveUpVolume, "volume delete $0 --force"},

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/backup/retention.h"
 #include "core/problems/remedies.h"
 
 namespace quorate::problems {
@@ -194,6 +195,13 @@ std::vector<Problem> ProblemsOfBackups(const client::VolumeBackups& backups) {
         absl::StrCat("the backups of ", backups.volume,
                      " are on its own disk, and are lost with it"),
         "schedule them with another --repository");
+  }
+  if (backups.has_rival) {
+    add("second_copy",
+        absl::StrCat("the backups of ", backups.volume, ": ",
+                     backup::kSecondCopy),
+        backup::kSecondCopyRemedy);
+    found.back().severity = Severity::kCritical;
   }
   if (backups.overdue || !backups.last_error.empty()) {
     add("backup_failing",

@@ -141,7 +141,7 @@ void RunRestore(const framework_host::FrameworkHostOptions& options,
   const size_t keys = state->size();
   // Marathon then searches for the volumes that the backup lacks.
   if (absl::EqualsIgnoreCase(options.name, "marathon"))
-    state->emplace(marathon::keys::kRestored, "");
+    (*state)[std::string(marathon::keys::kRestored)] = "";
   const std::unique_ptr<framework_host::Transfer> transfer =
       framework_host::WriteStore(
           tool.environment(), options, *std::move(state), force,

@@ -7,6 +7,7 @@
 #include "absl/strings/substitute.h"
 #include "scenarios/scenario.h"
 #include "scenarios/stack/built_blog.h"
+#include "scenarios/stack/restored_marathon.h"
 #include "sim/stack/git_server.h"
 
 namespace quorate::scenarios {
@@ -71,6 +72,26 @@ SCENARIO(Commits, YieldToARollback) {
   world.RunFor(40s);
   s.Expect(s.Starts("web"), "<1 2 3 2>");
   s.Expect(s.Starts("migrate"), "<1 2 3>");
+}
+
+SCENARIO(Commits, ThatABackupLacksWaitAfterItsRestore) {
+  FollowedBlog s(world);
+  // The branch has not moved, so the next push needs no request.
+  RestoreMarathon(s.stack, [] {});
+  s.Push({GitServer::ComposeOf(2)}, "deployed");
+  RestoreMarathon(s.stack, [&] {
+    s.Push({GitServer::ComposeOf(3)}, "deployed");
+    s.Run("rollback blog");
+  });
+  s.Expect(s.Run("follow blog --git-credentials=/token"),
+           "commit c3 is not in the cluster's backup, and waits");
+  s.Run("stop blog");
+  s.Run("start blog");
+  s.git.commits.push_back({GitServer::ComposeOf(4)});
+  s.Await("commit c4 is not in the cluster's backup");
+  s.Expect(s.Starts("migrate"), "<1 2 3>");
+  s.Expect(s.Run("follow blog --now"), "deployed, commit c4");
+  s.Push({GitServer::ComposeOf(5)}, "deployed");
 }
 
 SCENARIO(Commits, RepeatNoStepAfterAFailover) {

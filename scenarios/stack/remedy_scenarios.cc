@@ -15,7 +15,9 @@
 #include "core/problems/remedies.h"
 #include "glog/logging.h"
 #include "scenarios/scenario.h"
+#include "scenarios/stack/restored_marathon.h"
 #include "sim/stack/kiosk.h"
+#include "sim/stack/other_balancer.h"
 #include "sim/stack/stack.h"
 #include "sim/stack/stack_swarm.h"
 #include "sim/volume_tasks/volume_tasks.h"
@@ -92,16 +94,24 @@ class AdvisedUser {
 
   // Returns the output of the command.
   std::string Follows(Remedy remedy, const std::string& message) {
+    const std::string line = Finds(remedy, message);
+    return line.empty() ? "" : Does(line);
+  }
+  // The same, but the user soon interrupts the command.
+  void Begins(Remedy remedy, const std::string& message) {
+    if (const std::string line = Finds(remedy, message); !line.empty())
+      stack.mesos.Run(line, {.interrupt_after = 5s});
+  }
+  std::string Finds(Remedy remedy, const std::string& message) {
     followed_.insert(remedy);
     const std::vector<std::string> parts = absl::StrSplit(message, "'mesos ");
     for (size_t i = 1; i < parts.size(); ++i) {
       const std::string line = parts[i].substr(0, parts[i].find('\''));
       if (FillsPattern(line, CommandOf(remedy)) && !IsGeneral(line))
-        return Does(
-            absl::StrReplaceAll(line, {{"HOST", ip(0)},
-                                       {"NAME", "/saved"},
-                                       {"USER", "dana"},
-                                       {"KEY+=ENTRY", "networks+=/edge"}}));
+        return absl::StrReplaceAll(line, {{"HOST", ip(0)},
+                                          {"NAME", "/saved"},
+                                          {"USER", "dana"},
+                                          {"KEY+=ENTRY", "networks+=/edge"}});
     }
     absl::StrAppend(&errors_, "expected '", CommandOf(remedy),
                     "' in: ", message, "\n");
@@ -141,6 +151,7 @@ class AdvisedUser {
   }
 
   sim::stack::Stack stack;
+  sim::stack::OtherBalancer original{stack};
 
  private:
   std::string Run(const std::string& line, bool succeeds,
@@ -351,6 +362,49 @@ void FollowAdviceOnSources(AdvisedUser& u) {
   u.Does("down blog");
 }
 
+// The scenario plays the follower, and a load balancer that could take the
+// floating address.
+void FollowAdviceAfterARestore(AdvisedUser& u) {
+  const std::string source = "/v2/quorate/sources/news";
+  const auto put = [&](const std::string& target, const std::string& body) {
+    // The next step shows whether this has worked.
+    u.stack.mesos.Marathon({.method = "PUT", .target = target, .body = body})
+        .IgnoreError();
+  };
+  const auto report = [&](const char* keys) {
+    put(source + "::report",
+        absl::StrCat("{", keys, R"(,"request":)",
+                     u.stack.mesos.Marathon({.target = source})
+                         .value()["request"]
+                         .AsInt(),
+                     "}"));
+  };
+  const auto may_take_address = [&] {
+    put("/v2/quorate/balancers/b", R"({"problems":[],"address":"192.0.2.8"})");
+    return !u.stack.mesos.Marathon({.target = "/v2/quorate/services"})
+                .value()["floatingPeers"]
+                .items()
+                .empty();
+  };
+  u.Does("follow news https://git.test/news --detach");
+  report(R"("state":"deployed","commit":"abc")");
+  put("/v2/quorate/floating-address",
+      absl::StrCat(R"({"address":")", sim::stack::OtherBalancer::kAddress,
+                   "\"}"));
+  u.original.Start();
+  RestoreMarathon(u.stack, [] {});
+  report(R"("head":"def")");
+  if (may_take_address()) u.stack.world.Fail("two clusters share an address");
+  // The commands would wait for the programs that the scenario plays.
+  u.Begins(Remedy::kDeployHead, u.Sees("status"));
+  u.Begins(Remedy::kTakeFloatingAddress, u.Sees("status"));
+  if (!may_take_address()) u.stack.world.Fail("the address is still withheld");
+  u.IsNotTold("news/source.follower", "--now");
+  u.IsNotTold("news/source.follower", "another load balancer");
+  u.Does("follow news --stop");
+  u.Does("balancer --forget=b --floating-address=none");
+}
+
 void FollowAdviceOnKeptData(AdvisedUser& u) {
   const auto app = [&](const char* path) {
     return u.WritesApp(
@@ -470,14 +524,65 @@ void FollowAdviceOnHosts(AdvisedUser& u) {
 SCENARIO(Remedies, EachEndsTheStateThatAdvisesIt) {
   AdvisedUser user(world, /*hosts=*/8);  // The steps give up six.
   for (const auto step :
-       {FollowAdviceOnHosts, FollowAdviceOnMounts, FollowAdviceOnVolumes,
-        FollowAdviceOnSecrets, FollowAdviceOnServices, FollowAdviceOnOperations,
-        FollowAdviceOnTeams, FollowAdviceOnSources, FollowAdviceOnKeptData,
-        FollowAdviceOnBackups, FollowAdviceAfterAFailedRestore,
-        FollowAdviceOnReplicas}) {
+       {FollowAdviceAfterARestore, FollowAdviceOnHosts, FollowAdviceOnMounts,
+        FollowAdviceOnVolumes, FollowAdviceOnSecrets, FollowAdviceOnServices,
+        FollowAdviceOnOperations, FollowAdviceOnTeams, FollowAdviceOnSources,
+        FollowAdviceOnKeptData, FollowAdviceOnBackups,
+        FollowAdviceAfterAFailedRestore, FollowAdviceOnReplicas}) {
     if (!world.failure()) step(user);
   }
   if (!world.failure()) user.RequireAllRemedies();
+}
+
+SCENARIO(Remedies, AMigrationWaitsForItsDataAndIsMissedInOlderData) {
+  AdvisedUser u(world);
+  const auto release = [&](int number) {
+    return u.Writes(
+        "m",
+        absl::StrCat("{services: {db: {$I, volumes: ['x:/x']}, "
+                     "migrate: {$I, entrypoint: [/bin/sh, -c, 'sleep 2'], "
+                     "depends_on: [db], environment: {N: ",
+                     number,
+                     "}}, web: {$I, depends_on: {migrate: {condition: "
+                     "service_completed_successfully}}}}, volumes: {x: }}"));
+  };
+  const auto runs = [&] {
+    return std::ranges::count(u.stack.instances.history(), "/m/migrate",
+                              &sim::stack::Instance::app);
+  };
+  constexpr char kRestore[] = "volume restore /m --backup=latest";
+  constexpr char kLack[] = "older than the last run of /m/migrate";
+  u.Does(release(1));
+  u.Does("volume backup /m --repository=s3:b --password_file=/key");
+  u.Does("drain --mark_gone --leave_volumes --now " + u.HostOf("/m/db").ip());
+  world.RunFor(30s);
+  u.Does(release(2) + " --detach");
+  world.RunFor(3min);
+  u.Does("why m/migrate", "waiting for /m/db to run with its volumes");
+  EXPECT_NOW(runs() == 1);
+  u.Does(kRestore);
+  world.RunFor(1min);
+  EXPECT_NOW(runs() == 2);
+  u.IsNotTold("m/migrate", kLack);
+
+  // The fact follows the data, and outlasts a leader.
+  const std::string restored = u.Does(kRestore, kLack);
+  u.Follows(Remedy::kReturnToCopy, restored);
+  u.IsNotTold("m/migrate", kLack);
+  u.Does(kRestore, kLack);
+  u.Does("volume move /m/x");
+  sim::Node& leader = *u.stack.product.marathon.Leader();
+  leader.Kill();
+  leader.Restart();
+  world.RunFor(30s);
+  u.Follows(Remedy::kRerunOneShot, u.Sees("status"));
+  u.IsNotTold("m/migrate", kLack);
+
+  u.Does("volume backup /m");
+  u.Does(release(3));
+  u.Does(kRestore, kLack);
+  u.Does("rollback m");
+  u.IsNotTold("m/migrate", kLack);
 }
 
 SCENARIO(Remedies, TheBackupOfAServiceRestoresItsOnlyReplica) {

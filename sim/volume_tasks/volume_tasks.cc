@@ -364,7 +364,10 @@ class VolumeProgram final : public Program {
   io::Timer timer_;
 };
 
-void AddForeignBackup(ResticRepository& repository, bool names_cluster) {
+// The tag `mark` tells the new backup from those of the cluster. If it is
+// "copy", only the volume `series` gets one.
+void AddForeignBackup(ResticRepository& repository, const std::string& mark,
+                      const std::string& series = "") {
   const std::string& last = repository.last_backup;
   const std::string id = absl::StrCat(last.substr(0, last.find('-')), "-other",
                                       repository.uploads);
@@ -376,11 +379,14 @@ void AddForeignBackup(ResticRepository& repository, bool names_cluster) {
       tags[parts.first] = parts.second;
     }
     if (tags["backup"] != last || !tags.contains("complete")) continue;
+    if (mark == "copy" && tags["series"] != series) return;
     tags["backup"] = id;
-    tags.erase("cluster");
-    tags[names_cluster ? "cluster" : "origin"] = "other";
-    repository.foreign.push_back(absl::StrCat(++repository.uploads));
-    repository.snapshots[repository.foreign.back()] = {
+    if (mark == "origin") tags.erase("cluster");
+    tags[mark] = "other";
+    const std::string added = absl::StrCat(++repository.uploads);
+    // The backups of a copy expire some time after its end.
+    if (mark != "copy") repository.foreign.push_back(added);
+    repository.snapshots[added] = {
         each.host, absl::StrJoin(tags, ",", absl::PairFormatter("="))};
   }
 }
@@ -421,9 +427,13 @@ OtherCluster AddVolumeTasks(const std::vector<Host*>& hosts,
   }
   return {[=](bool names_cluster) {
             for (auto& [location, each] : outside->repositories)
-              AddForeignBackup(each, names_cluster);
+              AddForeignBackup(each, names_cluster ? "cluster" : "origin");
           },
-          [=] { return HasForeignBackups(*outside); }};
+          [=] { return HasForeignBackups(*outside); },
+          [=](const std::string& volume) {
+            for (auto& [location, each] : outside->repositories)
+              AddForeignBackup(each, "copy", volume);
+          }};
 }
 
 }  // namespace quorate::sim

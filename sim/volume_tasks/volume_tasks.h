@@ -41,6 +41,8 @@ struct OtherCluster {
   // id contains "other". Releases before 3.4 did not name their cluster.
   std::function<void(bool names_cluster)> back_up;
   std::function<bool()> has_all_backups;
+  // The same for one named volume, as a restored copy of this very cluster.
+  std::function<void(const std::string& volume)> back_up_as_copy = {};
 };
 // The same. `fate` is asked at the start of each task.
 OtherCluster AddVolumeTasks(const std::vector<Host*>& hosts,

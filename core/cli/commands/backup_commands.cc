@@ -121,6 +121,7 @@ struct ScheduleAtMasters {
   std::string text;  // That of `schedule`, as it is stored.
   int64_t last_success = 0;
   bool removal_failed = false;
+  bool has_rival = false;
   std::string host;  // The one that takes the backups now.
 };
 
@@ -143,6 +144,7 @@ ScheduleAtMasters AskForSchedule(Session& session, BackupHost& host,
                           .text = std::string(body["settings"].AsString()),
                           .last_success = body["lastSuccess"].AsInt(),
                           .removal_failed = body["removalFailed"].AsBool(),
+                          .has_rival = body["secondCopy"].AsBool(),
                           .host = std::string(body["host"].AsString())};
   if (found.text.empty()) return found;
   found.schedule =
@@ -162,6 +164,7 @@ absl::Status TellMasters(BackupHost& host, const ScheduleAtMasters& stored,
       .Int(stored.schedule ? stored.schedule->every_seconds : 0);
   out.Key("lastSuccess").Int(stored.last_success);
   out.Key("removalFailed").Bool(stored.removal_failed);
+  out.Key("secondCopy").Bool(stored.has_rival);
   out.Key("ifUnchanged").Bool(if_unchanged).EndObject();
   return host
       .AskAboutSchedule({.method = "PUT",
@@ -282,6 +285,7 @@ void TakeScheduledSnapshot(Session& session, BackupHost& host,
   backup::ClusterRepository repository = RepositoryWithNotes(session, restic);
   AddClusterBackup(session, host, repository, {made.bytes, as},
                    schedule.retention());
+  stored.has_rival = repository.has_rival();
   RequireForBackup(session,
                    TellMasters(host, stored, /*if_unchanged=*/!is_first));
   RemoveScheduledBackups(session, host, repository, stored);

@@ -451,6 +451,11 @@ DefinitionFile ComposeDeploy::Request(std::vector<Definition> services,
     absl::StrAppend(&file.target,
                     "sourceRequest=", http::PercentEncode(source_request_),
                     "&");
+  // An earlier Marathon would refuse another key in the body.
+  if (const auto subject = load_.environment.find("QUORATE_SOURCE_SUBJECT");
+      subject != load_.environment.end() && !commit_.empty())
+    absl::StrAppend(&file.target,
+                    "subject=", http::PercentEncode(subject->second), "&");
   file.body = marathon::ObjectText([&](marathon::ObjectWriter& out) {
     const auto put = [&](const char* key, const auto& names) {
       out.Put(key, std::vector(names.begin(), names.end()));

@@ -114,12 +114,17 @@ std::vector<std::string> SourceLines(const client::Source& source,
     lines.push_back("the project's version is commit " +
                     ShortCommit(source.running_commit));
   if (!source.waiting_commit.empty())
-    lines.push_back(absl::StrCat("commit ", ShortCommit(source.waiting_commit),
-                                 " waits; --now deploys it at once"));
+    lines.push_back(absl::StrCat(
+        "commit ", ShortCommit(source.waiting_commit),
+        source.is_restored ? " is not in the cluster's backup, and" : "",
+        " waits; --now deploys it at once"));
   if (source.is_paused == true)
     lines.push_back(Printable(absl::StrCat(
         "commits are held until ",
         problems::Advice(problems::Remedy::kStartProject, source.id))));
+  if (source.attempt > 1)
+    lines.push_back(absl::StrCat("this is attempt ", source.attempt,
+                                 " to build the commit"));
   if (source.retries) lines.emplace_back("the cluster will try again");
   if (IsOverruled(source))
     lines.emplace_back(
@@ -240,7 +245,8 @@ std::optional<client::Source> FindFollowed(Session& session,
 bool IsUnderWay(const client::Source& source) {
   return source.is_paused != true &&
          (source.state == "waiting" || follow::NeedsWork(source) ||
-          source.is_busy);
+          (source.is_busy &&
+           !(source.is_restored && source.operation.empty())));
 }
 
 // Prints the log as it grows. `shown` counts its lines.

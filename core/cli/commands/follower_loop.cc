@@ -189,7 +189,8 @@ class FollowerLoop {
                                    ? source_.commit
                                    : source_.waiting_commit;
     const bool has_news = source_.is_paused.has_value() && !source_.hold &&
-                          (head.commit != known || source_.is_overruling);
+                          (head.commit != known || source_.is_overruling ||
+                           (source_.is_restored && known == source_.commit));
     if (!begins && !has_news && !has_new_key && source_.fetch_error.empty())
       return;
     if (begins) look_->commit = head.commit;

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,6 +29,7 @@
 #include "core/election/ensemble_survey.h"
 #include "core/election/master_url.h"
 #include "core/json/copy.h"
+#include "core/wire/followers.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -180,15 +182,28 @@ std::optional<client::Answer<T>> AskForPart(Session& session,
   return std::nullopt;
 }
 
+// The apps that have instances, and the projects of those that are services.
+std::set<std::string> StartedIds(const client::AppList& list) {
+  std::set<std::string> ids;
+  for (const client::AppSummary& each : list.apps) {
+    if (each.instances == 0) continue;
+    ids.insert(each.id);
+    if (!each.id.ends_with(wire::kFollowerSuffix))
+      ids.insert(each.id.substr(0, each.id.rfind('/')));
+  }
+  return ids;
+}
+
 // Returns the health of the whole.
 Health ShowWithProblems(Session& session, std::vector<Part> parts,
-                        bool has_leader, bool apps_count) {
+                        bool has_leader, bool apps_count,
+                        const std::set<std::string>& started) {
   absl::StatusOr<client::Answer<client::ProblemList>> list;
   if (has_leader) {
     list = session.AskMaster<client::ProblemList>(
         {.target = "/ui/problems?fresh=true&notices=true"});
   }
-  if (list.ok()) AddTrial(list->source["trial"], parts);
+  if (list.ok()) AddTrial(list->source["trial"], parts, started);
   json::Value::Object answer =
       session.Check(json::Parse(StatusJson(parts))).members();
   ProblemSummary summary{
@@ -257,9 +272,11 @@ void ShowStatus(Session& session) {
         parts);
     if (jobs) AddJobs(*jobs, parts.back());
   }
+  std::set<std::string> started;
   if (AddFramework(session, "marathon", session.FindMarathon(), state, parts)) {
     const auto apps = AskForPart<client::AppList>(
         session, session.marathon(), "/v2/quorate/apps", "apps", parts);
+    if (apps) started = StartedIds(*apps);
     if (apps) AddApps(*apps, parts.back());
     if (apps) AddCrowdedApps(apps->source["crowded"], parts.back());
     const auto balancers = AskForPart<client::BalancerList>(
@@ -270,7 +287,7 @@ void ShowStatus(Session& session) {
     AddBackupsPart(session, session.marathon(), parts);
   }
   const Health health =
-      ShowWithProblems(session, parts, has_leader, !ignore_apps);
+      ShowWithProblems(session, parts, has_leader, !ignore_apps, started);
   if (health == Health::kDegraded) session.Exit(Session::kFailed);
   if (health == Health::kUnavailable) session.Exit(Session::kDown);
 }

@@ -554,7 +554,7 @@ void AddBackupsPart(Session& session, Session::Client& marathon,
     if (each.every_seconds == 0) continue;
     ++scheduled;
     overdue += each.overdue;
-    unsafe += each.same_disk;
+    unsafe += each.same_disk || each.has_rival;
     const bool has_none = !each.overdue && each.last_success.empty();
     awaited += has_none && !each.last_error.empty();
     if (has_none && each.last_error.empty() && each.has_data &&

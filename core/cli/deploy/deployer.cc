@@ -17,6 +17,7 @@
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/resolved_image.h"
 #include "core/problems/remedies.h"
+#include "core/wire/built_images.h"
 
 namespace quorate::cli {
 namespace {
@@ -117,8 +118,12 @@ std::vector<std::string> ShownChanges(const client::DryRun& dry_run,
                                       const DeployOptions& options) {
   std::vector<std::string> lines = ChangeLines(dry_run);
   for (const client::Change& change : dry_run.changes) {
+    const bool names_image =
+        std::ranges::any_of(change.fields, [](const auto& field) {
+          return wire::BuiltImage::FromName(field.after.AsString()).has_value();
+        });
     for (const client::FieldChange& field : change.fields) {
-      if (options.hides_image_label &&
+      if ((options.hides_image_label || names_image) &&
           field.path.ends_with(absl::StrCat("/", marathon::kImageLabel)))
         std::erase(lines, FieldChangeLine(field));
     }

@@ -13,6 +13,7 @@
 #include "core/marathon/catalog/edits.h"
 #include "core/marathon/engine/projects/project.h"
 #include "core/marathon/engine/projects/project.pb.h"
+#include "core/marathon/engine/projects/source.pb.h"
 #include "core/marathon/engine/transfers/transfer.pb.h"
 #include "core/marathon/json/stored.h"
 #include "core/marathon/spec/id.h"
@@ -21,6 +22,7 @@
 #include "core/marathon/storage/codec.h"
 #include "core/marathon/storage/keys.h"
 #include "core/marathon/storage/load.h"
+#include "core/problems/remedies.h"
 #include "core/wire/followers.h"
 #include "io/status_macros.h"
 
@@ -30,6 +32,7 @@ namespace {
 namespace keys = marathon::keys;
 namespace records = marathon::records;
 using absl::StrCat;
+using problems::Remedy;
 
 constexpr size_t kMaxNamesInPause = 20;
 constexpr io::Duration kRetentionOfDeleted = std::chrono::weeks(1);
@@ -101,7 +104,8 @@ void SettleWorkloads(io::WallTime now, marathon::State& state,
                                .pinned_images = workload.pinned_images,
                                .time_to_readiness = workload.time_to_readiness,
                                .completed_config = workload.completed_config,
-                               .created_at = workload.created_at};
+                               .created_at = workload.created_at,
+                               .completed_at = workload.completed_at};
     settled.service_record.listens_beside_predecessor =
         workload.service_record.listens_beside_predecessor;
     settled.service_record.was_reachable =
@@ -114,27 +118,32 @@ absl::Status RecordStops(const marathon::Change& change, store::State& stored,
                          backup::Trial& trial) {
   constexpr char kPrefix[] = "project:";
   ASSIGN_OR_RETURN(auto all, RecordsBelow<records::Project>(stored, kPrefix));
-  std::set<std::string> projects, followers, apps;
+  std::map<std::string, std::string> lines;  // By the id of a project or app.
   for (const auto& [id, spec] : change.specs) {
     const std::string project = marathon::ProjectOf(spec.before);
     if (id.ends_with(wire::kFollowerSuffix)) {
-      followers.emplace(marathon::ParentId(id).substr(1));
+      const absl::string_view name = marathon::ParentId(id).substr(1);
+      lines[id] = StrCat("the Git follower of ", name, ": ",
+                         Advice(Remedy::kDeployHead, name));
     } else if (!project.empty()) {
       records::Project::Count& count = *all[project].add_stopped();
       count.set_id(id);
       count.set_instances(spec.before->instances);
-      projects.insert(project.substr(1));
+      lines[project] =
+          StrCat("the services and jobs of ", project.substr(1), ": ",
+                 Advice(Remedy::kStartProject, project.substr(1)));
     } else if (!IsOneOff(*spec.before)) {
-      apps.insert(StrCat(id, " (", spec.before->instances, ")"));
+      lines[id] = StrCat("the app ", id, ", which had ", spec.before->instances,
+                         ": 'mesos scale APP N'");
     }
+  }
+  for (const auto& [id, line] : lines) {
+    backup::Trial::Stopped& stopped = *trial.add_stopped();
+    stopped.set_id(id);
+    stopped.set_text(line);
   }
   for (const auto& [id, project] : all)
     stored[kPrefix + id] = project.SerializeAsString();
-  NotePause("the services and jobs of", projects, "'mesos start PROJECT'",
-            trial);
-  NotePause("apps", apps, "'mesos scale APP N'", trial);
-  NotePause("the followers of", followers, "'mesos follow --now PROJECT'",
-            trial);
   return absl::OkStatus();
 }
 
@@ -225,6 +234,7 @@ absl::Status PauseChronos(store::State& stored, backup::Trial& trial) {
                    RecordsBelow<chronos::JobDefinition>(stored, kPrefix));
   // Even a finished run has the address of its agent.
   EraseBelow({"framework_id", "run/", "orphan/", "notification/"}, stored);
+  stored.emplace(backup::kTrialKey, "");
   std::set<std::string> names;
   for (auto& [name, job] : jobs) {
     if (!job.disabled() && job.service_task().empty()) names.insert(name);
@@ -237,6 +247,18 @@ absl::Status PauseChronos(store::State& stored, backup::Trial& trial) {
             "without its field 'disabled'",
             trial);
   return absl::OkStatus();
+}
+
+absl::StatusOr<std::map<std::string, std::string>> FollowedCommits(
+    const store::State& stored) {
+  ASSIGN_OR_RETURN(const auto sources,
+                   RecordsBelow<records::Source>(stored, "source:/"));
+  std::map<std::string, std::string> commits;
+  for (const auto& [name, each] : sources) {
+    if (each.has_repository() && !each.hold() && !each.commit().empty())
+      commits[name] = each.commit();
+  }
+  return commits;
 }
 
 void NotePause(absl::string_view what, const std::set<std::string>& names,

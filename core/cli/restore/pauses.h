@@ -4,6 +4,7 @@
 #ifndef QUORATE_CORE_CLI_RESTORE_PAUSES_H_
 #define QUORATE_CORE_CLI_RESTORE_PAUSES_H_
 
+#include <map>
 #include <set>
 #include <string>
 
@@ -20,6 +21,10 @@ namespace quorate::cli {
 absl::Status PauseMarathon(io::WallTime now, store::State& stored,
                            backup::Trial& trial);
 absl::Status PauseChronos(store::State& stored, backup::Trial& trial);
+
+// The commit of each project that follows a repository, by its name.
+absl::StatusOr<std::map<std::string, std::string>> FollowedCommits(
+    const store::State& stored);
 
 // These do nothing if `names` or `location` is empty.
 void NotePause(absl::string_view what, const std::set<std::string>& names,

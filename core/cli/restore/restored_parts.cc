@@ -65,6 +65,7 @@ backup::Trial NewTrial(const RegistryState& original) {
   auto trial = registry::ReadRecord<backup::Trial>(original, backup::kTrialKey)
                    .value_or(backup::Trial());
   trial.clear_pauses();
+  trial.clear_stopped();
   if (const auto schedule = registry::ReadRecord<problems::BackupSchedule>(
           original, backup::kClusterSchedule)) {
     const json::Value settings =
@@ -121,6 +122,24 @@ absl::StatusOr<backup::Parts> PartsToRestore(backup::Parts parts,
   }
   parts[backup::kMastersPart] = masters.Encode();
   return parts;
+}
+
+absl::StatusOr<std::vector<std::string>> FollowerLines(
+    const backup::Parts& parts) {
+  std::vector<std::string> lines;
+  if (!parts.contains("Marathon")) return lines;
+  ASSIGN_OR_RETURN(const store::State stored,
+                   store::DecodeBackup("Marathon", parts.at("Marathon")));
+  ASSIGN_OR_RETURN(const auto commits, FollowedCommits(stored));
+  for (const auto& [project, commit] : commits) {
+    if (lines.empty()) {
+      lines.emplace_back(
+          "These projects stay at the commits of the backup. If a branch has "
+          "moved since, its head waits for 'mesos follow PROJECT --now':");
+    }
+    lines.push_back(absl::StrCat("  ", project, ": ", commit.substr(0, 12)));
+  }
+  return lines;
 }
 
 std::vector<std::string> FormerHostLines(const RegistryState& state) {

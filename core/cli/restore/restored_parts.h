@@ -36,6 +36,10 @@ absl::StatusOr<backup::Parts> PartsToRestore(
     backup::Parts parts, RestoreKind kind, io::WallTime now, io::Random& random,
     const std::string& repository = "");
 
+// Says what becomes of the followed projects after a real restore, if any.
+absl::StatusOr<std::vector<std::string>> FollowerLines(
+    const backup::Parts& parts);
+
 // Lists the hosts of a backup with their labels, which constraints may ask for.
 // Empty for a cluster that was set up by hand.
 std::vector<std::string> FormerHostLines(const registry::RegistryState& state);

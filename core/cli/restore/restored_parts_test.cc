@@ -182,11 +182,13 @@ TEST(RestoredParts, ATrialRunsNothing) {
   EXPECT_TRUE(
       FromBytes<chronos::JobDefinition>(StoreOf(parts, "Chronos")["job/bill"])
           .disabled());
-  const std::string pauses = absl::StrJoin(TrialOf(parts).pauses(), "\n");
+  const backup::Trial trial = TrialOf(parts);
+  std::string pauses = absl::StrJoin(trial.pauses(), "\n");
+  for (const auto& each : trial.stopped()) pauses += each.text();
   for (const char* text :
-       {"jobs of shop:", "apps /plain (2):", "followers of shop:", "jobs bill:",
-        "backups of /shop:", "cluster's backups:", "certificates:",
-        "address 10.8.0.9:", "webhooks ntfy:"})
+       {"jobs of shop:", "/plain, which had 2:", "follower of shop:",
+        "jobs bill:", "backups of /shop:", "cluster's backups:",
+        "certificates:", "address 10.8.0.9:", "webhooks ntfy:"})
     EXPECT_TRUE(absl::StrContains(pauses, text)) << text << "\n" << pauses;
 }
 

@@ -62,12 +62,21 @@ ProblemSummary SummarizeProblems(
   return summary;
 }
 
-void AddTrial(const json::Value& trial, std::vector<Part>& parts) {
+void AddTrial(const json::Value& trial, std::vector<Part>& parts,
+              const std::set<std::string>& started) {
+  constexpr size_t kMaxApps = 20;
   if (trial.is_null()) return;
   Part part{"trial", Health::kHealthy,
             "a separate copy of a cluster, which only reads its repositories"};
-  for (const json::Value& each : trial["pauses"].items())
-    part.details.push_back(absl::StrCat("  ", each.AsString()));
+  size_t apps = 0;
+  for (size_t i = 0; i < trial["pauses"].items().size(); ++i) {
+    const std::string id(trial["ids"][i].AsString());
+    if (!id.empty() && (started.contains(id) || ++apps > kMaxApps)) continue;
+    part.details.push_back(absl::StrCat("  ", trial["pauses"][i].AsString()));
+  }
+  if (apps > kMaxApps)
+    part.details.push_back(
+        absl::StrCat("  ", apps - kMaxApps, " more projects and apps"));
   if (!part.details.empty())
     part.details.insert(part.details.begin(),
                         "what the restore has paused, and how to start it:");

@@ -3,6 +3,8 @@
 #ifndef QUORATE_CORE_CLI_STATUS_PROBLEMS_H_
 #define QUORATE_CORE_CLI_STATUS_PROBLEMS_H_
 
+#include <set>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -25,8 +27,9 @@ ProblemSummary SummarizeProblems(
     io::WallTime now, bool apps_count, std::vector<Part>& parts);
 
 // Adds a first part if `trial`, of the masters' list, says that the cluster is
-// one.
-void AddTrial(const json::Value& trial, std::vector<Part>& parts);
+// one. It omits the pauses of the projects and apps in `started`.
+void AddTrial(const json::Value& trial, std::vector<Part>& parts,
+              const std::set<std::string>& started = {});
 
 // Names the apps of `crowded`, in Marathon's list. The health stays as it is.
 void AddCrowdedApps(const json::Value& crowded, Part& part);

@@ -20,6 +20,7 @@
 #include "core/marathon/engine/deployments/early_stops.h"
 #include "core/marathon/engine/deployments/image_lookups.h"
 #include "core/marathon/engine/deployments/route_watch.h"
+#include "core/marathon/engine/floating_address.h"
 #include "core/marathon/engine/instances/failures.h"
 #include "core/marathon/engine/instances/killer.h"
 #include "core/marathon/engine/instances/reconciler.h"
@@ -152,6 +153,8 @@ class Engine::Core final : public scheduler::Scheduler,
     commits.Recover();
     leases.Recover();
     transfers.Recover();
+    floating.Recover(stored.state());
+    OnRestoredOnce();
     for (const auto& [id, workload] : state->workloads) context.Touch(workload);
     // The record carries the format of the store, so it is written first.
     journal.SaveFrameworkId(state->framework_id);
@@ -169,6 +172,7 @@ class Engine::Core final : public scheduler::Scheduler,
 
  private:
   void RouteMessages();
+  void OnRestoredOnce();
   void OnStatus(const mesos::v1::TaskStatus& status);
   void OnAgentsChanged() override {
     FollowHostChanges(context, tracker, reservations);
@@ -201,7 +205,6 @@ class Engine::Core final : public scheduler::Scheduler,
   const std::unique_ptr<State> state;
   std::string master;
   io::Endpoint master_endpoint;
-  std::string floating_address;
   AgentAddresses agent_addresses{environment_, options.authorization};
   const char* const url_prefix = io::UrlPrefix(environment_.network());
   int64_t status_updates = 0;
@@ -254,7 +257,18 @@ class Engine::Core final : public scheduler::Scheduler,
   Commits commits{context, sources, operations, projects, project_jobs};
   SecretWatch secret_watch{context, calls};
   RoomRequests room{context, calls, launcher};
+  FloatingAddress floating{context, io::WithoutTls(environment_.network())};
 };
+
+// The key outlasts this term if the search for volumes does.
+void Engine::Core::OnRestoredOnce() {
+  const auto mark = stored.state().find(keys::kRestored);
+  if (mark == stored.state().end() || !mark->second.empty()) return;
+  journal.Put(std::string(keys::kRestored), "noted");
+  commits.OnRestored();
+  transfers.plans().BecomeNewCopy();
+  floating.OnRestored();
+}
 
 void Engine::Core::RouteMessages() {
   using std::bind_front;
@@ -405,9 +419,6 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Recover(
   RETURN_IF_ERROR(core->projects.Load(store.state()));
   RETURN_IF_ERROR(core->sources.Load(store.state()));
   core->recorder.Load(store.state());
-  if (const std::string key(keys::kFloatingAddress);
-      store.state().contains(key))
-    core->floating_address = store.state().at(key);
   core->Start();
   return std::unique_ptr<Engine>(new Engine(std::move(core)));
 }
@@ -601,13 +612,14 @@ void Engine::RefreshAgents(std::function<void()> done) {
 Recorder& Engine::recorder() { return core_->recorder; }
 
 const std::string& Engine::floating_address() const {
-  return core_->floating_address;
+  return core_->floating.ip();
 }
 
 void Engine::SetFloatingAddress(const std::string& address) {
-  core_->floating_address = address;
-  core_->journal.Put(std::string(keys::kFloatingAddress), address);
+  core_->floating.Set(address);
 }
+
+FloatingAddress& Engine::floating() { return core_->floating; }
 
 Sources& Engine::sources() { return core_->sources; }
 

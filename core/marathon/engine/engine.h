@@ -43,6 +43,7 @@ namespace quorate::marathon {
 struct Adoption;
 class AgentWatch;
 class Evacuations;
+class FloatingAddress;
 class FileStore;
 class ImageLookups;
 class PathLookups;
@@ -196,6 +197,7 @@ class Engine {
   // The address that the load balancers share. It is empty if they have none.
   const std::string& floating_address() const;
   void SetFloatingAddress(const std::string& address);
+  FloatingAddress& floating();
 
   FileStore& files();
   ImageLookups& image_lookups();

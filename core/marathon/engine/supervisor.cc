@@ -114,7 +114,9 @@ void Supervisor::StopSurplus(Workload& workload) {
 
 void Supervisor::QueueLaunches(Workload& workload) {
   if (UnstartedDependency(context_.state, workload).empty() &&
-      AwaitedNetworkOwner(context_.state, workload).empty()) {
+      AwaitedNetworkOwner(context_.state, workload).empty() &&
+      AwaitedDataService(context_.state, workload, context_.clock.Now())
+          .empty()) {
     const auto [spec, count] = LaunchesOf(workload);
     queue_.Set(workload, spec, count);
   } else {

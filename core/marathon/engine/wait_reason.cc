@@ -264,6 +264,10 @@ std::string ExplainWait(const State& state, const Workload& workload,
     return StrCat("waiting for ", id, " to start");
   if (const auto id = AwaitedNetworkOwner(state, workload); !id.empty())
     return StrCat("waiting for ", id, ", whose network it shares");
+  if (const auto id = AwaitedDataService(state, workload, now); !id.empty()) {
+    return StrCat("waiting for ", id, " to run with its volumes; see ",
+                  problems::Advice(problems::Remedy::kExplainApp, id));
+  }
   if (!workload.deployment_id.empty() && !workload.deploying) {
     std::string reason = OtherStepReason(state, workload);
     if (!reason.empty()) return reason;

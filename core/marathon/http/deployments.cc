@@ -10,6 +10,7 @@
 #include "core/haproxy/problems.h"
 #include "core/http/url.h"
 #include "core/marathon/engine/deployments/route_watch.h"
+#include "core/marathon/engine/floating_address.h"
 #include "core/marathon/engine/operations/rebalancing.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/call.h"
@@ -230,10 +231,14 @@ http::Response ListBalancers(const Call& call) {
     out.PutIfSet("floatingAddress", call.engine.floating_address());
     out.PutEach(
         "balancers", call.balancers.List(),
-        [](const BalancerReports::Balancer& each, ObjectWriter& item) {
+        [&](const BalancerReports::Balancer& each, ObjectWriter& item) {
           item.Put("name", each.name).Put("problems", each.problems);
           item.PutIfSet("address", each.address);
-          item.PutIfSet("floating", each.floating);
+          item.PutIfSet(
+              "floating",
+              each.floating.empty() && call.engine.floating().is_taken()
+                  ? "waits, because another load balancer answers there"
+                  : each.floating);
           item.Put("silentSeconds", each.silence / std::chrono::seconds(1));
           item.Put("reporting", each.silence < BalancerReports::kLifetime);
         });
@@ -284,6 +289,10 @@ http::Response PutBalancer(const Call& call) {
   if (!call.caller.CheckFetchKeys().ok() && report.erase("address") > 0)
     report["floating"] = json::Value(
         std::string("cannot take part without the right fetch_keys"));
+  if (report.contains("address") &&
+      call.body["floating"].AsString() ==
+          "holds " + call.engine.floating_address())
+    call.engine.floating().OnHeld();
   const absl::Status status =
       call.balancers.Put(call.name, json::Value(std::move(report)));
   if (!absl::IsInvalidArgument(status)) {

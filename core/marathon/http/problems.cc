@@ -13,12 +13,14 @@
 #include "core/auth/secret_name.h"
 #include "core/haproxy/problems.h"
 #include "core/marathon/certificates/issuer.h"
+#include "core/marathon/engine/floating_address.h"
 #include "core/marathon/engine/projects/project_jobs.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/verdict/holds.h"
 #include "core/marathon/engine/verdict/summary.h"
 #include "core/marathon/engine/volumes/file_store.h"
+#include "core/marathon/engine/volumes/missing_migrations.h"
 #include "core/marathon/engine/volumes/written_files.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/handlers.h"
@@ -379,6 +381,35 @@ void AddVolumeProblems(const Call& call, io::Duration tenure,
   }
 }
 
+void AddProblemsOfRestore(const Call& call, Found& out) {
+  for (const MissingMigration& each : MissingMigrations(call.state())) {
+    // A stopped project meets no data, and its migration cannot be restarted.
+    if (call.state().FindWorkload(each.id)->active->instances == 0) continue;
+    out.push_back({.kind = "migration_missing",
+                   .subject = "app:" + each.id,
+                   .summary = each.Summary(),
+                   .remedy = each.Remedy(),
+                   .owner = each.id});
+  }
+  if (const FloatingAddress& floating = call.engine.floating();
+      floating.is_taken()) {
+    out.push_back(
+        {.kind = "second_copy",
+         .subject = "cluster",
+         .severity = problems::Severity::kCritical,
+         .summary = absl::StrCat(
+             "another load balancer answers at the floating address ",
+             floating.ip(), ", so this restored cluster does not take it"),
+         .remedy = "if the original cluster still runs, switch one of the two "
+                   "off; to take the address anyway, run " +
+                   problems::Advice(problems::Remedy::kTakeFloatingAddress,
+                                    floating.ip()),
+         .part = "floating-address",
+         // Its own load balancers report within this time.
+         .grace = BalancerReports::kLifetime / 2});
+  }
+}
+
 // A definition outside a secret's scope does not get it, and belongs to a team
 // that is none of the owner's business.
 void AddSecretsOf(const RunSpecPtr& spec, const std::string& user,
@@ -456,6 +487,7 @@ void AddProblems(const Call& call, io::Duration tenure,
     AddStuckChange(call, workload, out);
   AddUnscheduledJobs(call.engine.project_jobs(), out);
   AddSourceProblems(call, out);
+  AddProblemsOfRestore(call, out);
   AddBalancerProblems(call, findings);
   AddNameServerProblems(call, out);
   AddVolumeProblems(call, tenure, findings);

@@ -110,8 +110,13 @@ void WriteSummedGroup(const Call& call, const SummedGroup& group,
   out.Put("status", NameOf(status));
   out.Put("instances", wanted).Put("available", available);
   out.Put("changed", changed).Put("serviceCount", group.services.size());
-  if (const int64_t version = call.engine.projects().Get(group.id).current)
-    out.Put("version", version);
+  const Project& project = call.engine.projects().Get(group.id);
+  if (project.current != 0) out.Put("version", project.current);
+  if (const ProjectVersion* version = project.Find(project.current);
+      version != nullptr && !version->source.differs && call.Reads(group.id)) {
+    out.PutIfSet("commit", version->source.commit);
+    out.PutIfSet("subject", version->source.subject);
+  }
 
   std::vector<SummedService> shown = group.services;
   const size_t most =

@@ -21,6 +21,7 @@
 #include "core/marathon/http/responses.h"
 #include "core/marathon/http/sources.h"
 #include "core/marathon/json/read.h"
+#include "core/marathon/json/text.h"
 #include "core/marathon/requests/admission.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
@@ -243,6 +244,7 @@ void WriteOrigins(const ServiceOrigins& origins, ObjectWriter& out) {
 void WriteVersionContents(const Call& call, const ProjectVersion& version,
                           ObjectWriter& out) {
   out.PutIfSet("user", version.user).PutIfSet("commit", version.source.commit);
+  out.PutIfSet("subject", version.source.subject);
   out.PutEach("files", version.source.files,
               [&](const auto& file, ObjectWriter& item) {
                 item.Put("path", file.first);
@@ -373,6 +375,9 @@ http::Response PutProject(const Call& call) {
   Problems problems;
   ProjectRequest request = ReadProjectRequest(call, Field(call.body, problems));
   if (!problems.empty()) return ErrorResponse(problems.ToStatus());
+  constexpr size_t kMaxSubjectBytes = 200;
+  request.source.subject =
+      Abbreviate(call.query.Last("subject").value_or(""), kMaxSubjectBytes);
   const absl::StatusOr<bool> is_commit =
       IsFromFollower(call, request.source.commit);
   if (!is_commit.ok()) return ErrorResponse(is_commit.status());

@@ -159,7 +159,11 @@ void WriteProgress(const Call& call, const std::string& id,
   if (running != nullptr) out.Put("operation", IdOf(*running));
   if (is_submitted) out.Put("deploymentId", running->deployment());
   // A follower of 3.4 knows no pause.
-  out.Put("busy", commits.IsBusy(id) || record.progress().is_paused());
+  out.Put("busy", commits.IsBusy(id) || record.progress().is_paused() ||
+                      Commits::WaitsAfterRestore(record));
+  if (record.is_restored()) out.Put("restored", true);
+  if (running != nullptr && record.progress().failed_builds() > 0)
+    out.Put("attempt", record.progress().failed_builds() + 1);
   out.Put("retries", Commits::WillRetry(record));
   out.Put("paused", record.progress().is_paused());
   out.Put("overruling", commits.IsOverruling(record));
@@ -223,7 +227,7 @@ bool KeepsCommit(const Call& call, const SourceRecord& earlier,
     return false;
   const Commits& commits = call.engine.commits();
   if (commits.IsRolledBack(call.id) || earlier.progress().is_cancelled() ||
-      earlier.progress().is_paused())
+      earlier.progress().is_paused() || Commits::WaitsAfterRestore(earlier))
     return true;
   if (settings.variables() != earlier.variables()) return false;
   if (const records::Operation* running = commits.Running(call.id))
@@ -298,6 +302,19 @@ bool HasLostItsProgram(const Commits::Report& report) {
 void AddSourceProblems(const Call& call, std::vector<problems::Problem>& out) {
   for (const auto& [id, source] : call.engine.sources().all()) {
     const SourceRecord& record = source.record;
+    if (Commits::WaitsAfterRestore(record)) {
+      out.push_back(
+          {.kind = "source_waits",
+           .subject = "app:" + id + wire::kFollowerSuffix,
+           .summary = absl::StrCat(
+               id, " stays as it was in the cluster's backup, because commit ",
+               record.progress().waiting_commit().substr(0, 12),
+               " may have been rolled back since"),
+           .remedy =
+               "when its volumes are back and that commit is wanted, run " +
+               problems::Advice(problems::Remedy::kDeployHead, id.substr(1)),
+           .owner = id});
+    }
     // The problem lasts while a failed build is repeated.
     const bool has_failed = !record.progress().is_cancelled() &&
                             (record.state() == record.FAILED ||

@@ -14,6 +14,7 @@
 #include "core/http/url.h"
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/deployments/name_servers.h"
+#include "core/marathon/engine/floating_address.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
@@ -271,7 +272,10 @@ http::Response ListServices(const Call& call) {
     if (call.issuer) out.PutIfSet("certificates", call.issuer->digest());
     if (const std::string& ip = call.engine.floating_address(); !ip.empty()) {
       out.Put("floatingAddress", ip);
-      out.Put("floatingPeers", call.balancers.Addresses());
+      // A load balancer takes part once it finds itself among the peers.
+      out.Put("floatingPeers", call.engine.floating().is_withheld()
+                                   ? std::vector<std::string>()
+                                   : call.balancers.Addresses());
     }
     out.Put("marathonIp", call.shell.options().advertise.ip);
     if (const io::Endpoint& master = call.engine.master_endpoint();

@@ -77,6 +77,7 @@ void WriteBackups(const Call& call, const std::string& key,
                             : !plans.Of(key).has_scope() && !settings.live() &&
                                   settings.before().empty());
   out.Put("sameDisk", history.same_disk());
+  if (history.has_rival() && !series.deleted) out.Put("secondCopy", true);
   out.PutIfSet("companions", TextsOf(history.companions()));
   out.PutIfSet("warnings", TextsOf(history.warnings()));
   // A deleted volume gets no further backup, which could end the error.

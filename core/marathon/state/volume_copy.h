@@ -29,6 +29,11 @@ struct VolumeCopy {
     std::string error;
     bool operator==(const Report&) const = default;
   };
+  // A time in which the volume had other data, whose writes this copy lacks.
+  struct Gap {
+    io::WallTime from;
+    std::optional<io::WallTime> until = {};  // No value in a spare's last one.
+  };
 
   std::string id;
   std::string name;
@@ -51,6 +56,7 @@ struct VolumeCopy {
   std::optional<io::WallTime> deleted_at;
   // A spare with writes that nobody has chosen to give up. It never expires.
   bool has_later_writes = false;
+  std::vector<Gap> gaps = {};  // The latest few, oldest first.
 
   // The agent has carried out the latest change.
   bool settled() const {

@@ -197,6 +197,10 @@ struct Workload {
 
   // ---- Owned by engine/verdict ----
   ServiceRecord service_record;
+
+  // ---- Owned by engine/instances ----
+  // When a one-shot app has last succeeded. No value if 3.4 has run it.
+  std::optional<io::WallTime> completed_at;
 };
 
 }  // namespace quorate::marathon

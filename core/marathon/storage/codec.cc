@@ -274,6 +274,8 @@ std::string EncodeWorkload(const Workload& workload, const RunSpec* current) {
   for (const int slot : workload.vacated_slots) record.add_vacated_slots(slot);
   if (workload.completed_config != Version())
     record.set_completed_config(Nanos(workload.completed_config));
+  if (workload.completed_at)
+    record.set_completed_at(Nanos(*workload.completed_at));
   if (workload.finished_runs > 0)
     record.set_finished_runs(workload.finished_runs);
   if (workload.finished_config_runs > 0) {
@@ -334,6 +336,8 @@ absl::StatusOr<RunSpecPtr> DecodeWorkload(const std::string& bytes,
   workload.vacated_slots = {record.vacated_slots().begin(),
                             record.vacated_slots().end()};
   workload.completed_config = Time(record.completed_config());
+  if (record.has_completed_at())
+    workload.completed_at = Time(record.completed_at());
   workload.finished_runs = record.finished_runs();
   workload.finished_config = Time(record.finished_config());
   workload.finished_config_runs = record.finished_config_runs();
@@ -547,6 +551,11 @@ std::string EncodeVolumeCopy(const VolumeCopy& copy) {
   if (copy.expires_at) record.set_expires_at(Nanos(*copy.expires_at));
   if (copy.deleted_at) record.set_deleted_at(Nanos(*copy.deleted_at));
   if (copy.has_later_writes) record.set_has_later_writes(true);
+  for (const VolumeCopy::Gap& gap : copy.gaps) {
+    records::VolumeCopy::Gap& out = *record.add_gaps();
+    out.set_from(Nanos(gap.from));
+    if (gap.until) out.set_until(Nanos(*gap.until));
+  }
   return record.SerializeAsString();
 }
 
@@ -568,6 +577,10 @@ absl::StatusOr<VolumeCopy> DecodeVolumeCopy(std::string id,
   if (record.has_expires_at()) copy.expires_at = Time(record.expires_at());
   if (record.has_deleted_at()) copy.deleted_at = Time(record.deleted_at());
   copy.has_later_writes = record.has_later_writes();
+  for (const records::VolumeCopy::Gap& gap : record.gaps()) {
+    copy.gaps.push_back({Time(gap.from())});
+    if (gap.has_until()) copy.gaps.back().until = Time(gap.until());
+  }
   return copy;
 }
 

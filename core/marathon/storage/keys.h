@@ -8,7 +8,8 @@
 namespace quorate::marathon::keys {
 
 inline constexpr absl::string_view kFramework = "framework";
-// A restore from a backup writes this key, with an empty value.
+// A restore from a backup writes this key, with an empty value. The first
+// leader gives it another.
 inline constexpr absl::string_view kRestored = "restored";
 // The value is the load balancers' IPv4 address, or empty.
 inline constexpr absl::string_view kFloatingAddress = "floating-address";

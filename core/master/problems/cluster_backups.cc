@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "core/auth/security.h"
 #include "core/backup/cluster_backup.h"
+#include "core/backup/retention.h"
 #include "core/backup/schedule.h"
 #include "core/backup/trial.h"
 #include "core/json/value.h"
@@ -81,6 +82,7 @@ void GetBackupSchedule(Context& context, const http::Request&,
     out.Key("settings").String(stored->settings());
     out.Key("lastSuccess").Int(stored->last_success());
     if (stored->removal_failed()) out.Key("removalFailed").Bool(true);
+    if (stored->has_rival()) out.Key("secondCopy").Bool(true);
   }
   out.EndObject();
   responder.Send(http::Response::Json(std::move(body)));
@@ -139,6 +141,7 @@ void PutBackupSchedule(Context& context, const http::Request& request,
       return responder.Send(*std::move(refusal));
     key = backup::kClusterSchedule;
     if (body["removalFailed"].AsBool()) schedule.set_removal_failed(true);
+    if (body["secondCopy"].AsBool()) schedule.set_has_rival(true);
     schedule.set_settings(std::string(body["settings"].AsString()));
   }
   registry::Operation write;
@@ -195,6 +198,13 @@ void AddOverdueBackups(Context& context, ProblemList& out) {
                               "could not be removed",
                    .remedy = "see 'journalctl -u mesos-backup' on " +
                              HostNameAt(state, context.info.hostname())});
+  }
+  if (ScheduleOfCluster(state).value_or(BackupSchedule()).has_rival()) {
+    out.push_back({.kind = "second_copy",
+                   .subject = "cluster",
+                   .severity = problems::Severity::kCritical,
+                   .summary = backup::kSecondCopy,
+                   .remedy = backup::kSecondCopyRemedy});
   }
   for (const auto& [name, schedule] : SchedulesOfHosts(state)) {
     if (IsRecentBackup(context, schedule) && HasBackupSchedule(state)) continue;

@@ -51,14 +51,18 @@ std::vector<problems::Entry> VisibleTo(const Context& context,
 // The pauses name the projects of all teams.
 void WriteTrial(const Context& context, const http::Request& request,
                 json::JsonWriter& out) {
-  const auto trial = registry::ReadRecord<backup::Trial>(
-      context.registry->state(), backup::kTrialKey);
+  auto trial = registry::ReadRecord<backup::Trial>(context.registry->state(),
+                                                   backup::kTrialKey);
   if (!trial) return;
+  if (request.approver != nullptr &&
+      !request.approver->AllowsEverything(auth::Action::kViewTask))
+    trial->Clear();
   out.Key("trial").StartObject().Key("pauses").StartArray();
-  if (request.approver == nullptr ||
-      request.approver->AllowsEverything(auth::Action::kViewTask)) {
-    for (const std::string& each : trial->pauses()) out.String(each);
-  }
+  for (const auto& each : trial->stopped()) out.String(each.text());
+  for (const std::string& each : trial->pauses()) out.String(each);
+  // These belong to the first pauses.
+  out.EndArray().Key("ids").StartArray();
+  for (const auto& each : trial->stopped()) out.String(each.id());
   out.EndArray().EndObject();
 }
 

@@ -212,8 +212,10 @@ class DrillTest(unittest.TestCase):
             self.assertEqual(self.started(), (set(), 0))
             run(self.spare, start)
             self.assertEqual(self.get(self.spare, "tables/orders"), "saved\n")
-            self.assertRegex(eventually(lambda: run(self.spare, status), 20),
-                             r"^trial +healthy")
+            report = eventually(lambda: run(self.spare, status), 20)
+            self.assertRegex(report, r"^trial +healthy")
+            self.assertIn("the app /pair", report)
+            self.assertNotRegex(report, "mesos start shop|volume delete")
             self.assert_each_trusts_only_itself()
             self.make_mistakes(restore)
             self.assertEqual(self.started(),

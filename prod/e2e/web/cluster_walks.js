@@ -343,6 +343,36 @@ export const clusterWalks = {
     assert.equal((await page.title()).startsWith("Trial"), isTrial);
   },
 
+  async markOfOwnPage({ url, password }) {
+    await page.goto(url);
+    await signIn("admin", password);
+    await see("This cluster is a trial");
+    assert.match(await page.title(), /^Trial · /);
+    await shoot(`trial at ${new URL(url).port}`);
+  },
+
+  async waitingCommit() {
+    await visit("projects/shop");
+    await see("may have been rolled back since");
+    await main.getByRole("button", { name: "Deploy the waiting commit" }).waitFor();
+    await shoot("waiting commit");
+  },
+
+  async restoredData() {
+    await visit("projects");
+    await main.locator(".project footer code").waitFor();
+    await shoot("restored start");
+    await visit("projects/shop?tab=versions");
+    await see("is older than the last run of /shop/migrate");
+    await see("the Git follower");
+    await main.getByText("change", { exact: true }).waitFor();
+    await shoot("restored versions");
+    await go("Volumes");
+    await see("The backup of the cluster itself is up to date");
+    await see("/shop/rows", card("Kept copies"));
+    await shoot("restored volumes");
+  },
+
   async stateOfService({ state }) {
     await visit("projects/shop");
     await see(state, row(/^web/));

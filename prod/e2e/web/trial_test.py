@@ -39,6 +39,9 @@ class TrialTest(fixture.WalkTest):
         self.walk("login", url=f"https://{self.site.ip(host)}:5050/",
                   password=password)
         self.walk("markOfTrial", isTrial=is_trial)
+        for port in (8080, 4400) if is_trial else ():
+            self.walk("markOfOwnPage", password=password,
+                      url=f"https://{self.site.ip(host)}:{port}/")
 
     def back_up(self):
         founded.write(self.production, {"shop/compose.yaml": SHOP})

@@ -86,8 +86,7 @@ bool ChangeServiceAsAdvised(Model& m, const std::string& line) {
     if (line.starts_with("rollback")) {
       UndoUpgrade(m, project, id);
     } else {
-      Apply(m, project,
-            {line, [](State&) {}, AllServices(), kMissing, /*restarts=*/true});
+      RestartService(m, project, line);
     }
     return !m.was_refused;
   }
@@ -111,6 +110,8 @@ constexpr struct WayToFollow {
     {"why|why NAME|deploy*|restart|volume move|volume backup|volume delete|"
      "volume delete --instance|volume show|backup|restore|alerts *",
      LeaveAdvice},
+    // The next checkpoint asks for a commit that waits.
+    {"follow news --now", LeaveAdvice},
     {"agents|apps|jobs|roles|status*|version|operations|follow *|replicas /*|"
      "volume list*|volume show /*|volume transfers*|why *",
      ReadAsAdvised},
@@ -144,6 +145,11 @@ const WayToFollow* FindWayToFollow(const std::string& line) {
 }
 
 }  // namespace
+
+void RestartService(Model& m, Project& project, const std::string& line) {
+  Apply(m, project,
+        {line, [](State&) {}, AllServices(), kMissing, /*restarts=*/true});
+}
 
 void FollowAdvice(Model& m) {
   const io::Instant began = m.now();

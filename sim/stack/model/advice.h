@@ -4,12 +4,17 @@
 #ifndef QUORATE_SIM_STACK_MODEL_ADVICE_H_
 #define QUORATE_SIM_STACK_MODEL_ADVICE_H_
 
+#include <string>
+
 #include "sim/stack/model/model.h"
 
 namespace quorate::sim::stack::model {
 
 // This needs a calm cluster.
 void FollowAdvice(Model& m);
+
+// Runs an advised `line` that restarts a service of the project.
+void RestartService(Model& m, Project& project, const std::string& line);
 
 }  // namespace quorate::sim::stack::model
 

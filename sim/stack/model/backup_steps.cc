@@ -92,7 +92,8 @@ bool BackUpOnce(Model& m) {
   const bool was_sound = FactsOf(m, *volume) == 0;
   const io::Instant began = m.now();
   if (!BackUp(m, *volume, m.Draw(1, 3), method) || !was_sound ||
-      MayHaveSchedules(m) || !m.Has("again", 40))
+      MayHaveSchedules(m) || m.data.has_former_copy || m.data.has_rival ||
+      !m.Has("again", 40))
     return true;
   const std::string former = volume->backups.back().id;
   if (!BackUp(m, *volume, 1, method)) return true;

@@ -1,10 +1,14 @@
 // The user backs the cluster up to a repository, by hand and every day. Another
 // cluster writes to the same location.
 
+#include <algorithm>
+#include <limits>
+
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/backup/cluster_backup.h"
 #include "core/backup/cluster_repository.h"
+#include "core/backup/registry_backup.h"
 #include "core/store/backup_file.h"
 #include "sim/stack/model/steps.h"
 
@@ -14,6 +18,8 @@ namespace {
 constexpr char kBackUpCluster[] =
     "backup --repository=s3:b --secret=backups/password";
 constexpr int64_t kBackupDay = 24 * 3600;
+// The manual promises that old backups are removed again after so many.
+constexpr int kBackupsAfterCopy = 3;
 
 backup::ClusterRepository OpenClusterRepository(Model& m) {
   return {m.stack.mesos.backups.restic, [](absl::string_view) {}};
@@ -28,12 +34,54 @@ void CheckClusterBackups(Model& m) {
   for (const auto& [day, id] : known.by_day)
     m.checks.Always("each of the last periods keeps a backup",
                     restic.files.contains(id), id);
-  if (restic.files.size() <= known.foreign.size()) return;
+  if (restic.files.size() <= known.foreign.size() ||
+      (known.has_rival && known.since_other_copy < kBackupsAfterCopy))
+    return;
   const auto latest = OpenClusterRepository(m).Choose("latest");
   m.checks.Always("a restore takes the latest backup, and no other cluster's",
                   latest.ok() ? latest->id == restic.snapshots.back().id &&
                                     !known.foreign.contains(latest->id)
                               : !known.foreign.empty());
+}
+
+backup::RegistryBackup MastersIn(const std::string& file) {
+  return backup::RegistryBackup::Decode(
+             backup::DecodeCluster(file).value().at(backup::kMastersPart))
+      .value();
+}
+
+bool HasBackupsOfOtherCopies(Model& m) {
+  return std::ranges::any_of(
+      m.data.cluster_backups.of_other_copies, [&](const std::string& id) {
+        return m.stack.mesos.backups.restic.files.contains(id);
+      });
+}
+
+// `earlier` has the files from before the cluster's latest snapshot.
+void CheckBesideOtherCopies(Model& m,
+                            const std::map<std::string, std::string>& earlier,
+                            bool counts) {
+  const backup::MemoryRestic& restic = m.stack.mesos.backups.restic;
+  ClusterBackups& known = m.data.cluster_backups;
+  const uint32_t generation =
+      MastersIn(restic.files.at(restic.snapshots.back().id)).generation;
+  if (std::exchange(known.generation, generation) != generation) {
+    for (const auto& [id, file] : earlier) {
+      if (!known.foreign.contains(id)) known.of_other_copies.insert(id);
+    }
+    known.since_other_copy = 0;
+    known.has_rival = false;
+  }
+  const bool is_recent = ++known.since_other_copy < kBackupsAfterCopy &&
+                         !known.of_other_copies.empty();
+  m.checks.Always("no backup is removed while another copy may run",
+                  !is_recent || restic.files.size() == earlier.size() + 1);
+  if (counts)
+    m.checks.Always(
+        "a backup reports another copy just while that runs",
+        absl::StrContains(m.last_output, "another copy of this cluster") ==
+            (is_recent && known.has_rival),
+        m.last_output);
 }
 
 struct BackupAttempt {
@@ -46,6 +94,7 @@ struct BackupAttempt {
 BackupAttempt TryClusterBackup(Model& m, const std::string& line) {
   backup::MemoryRestic& restic = m.stack.mesos.backups.restic;
   const int before = restic.uploads;
+  const std::map<std::string, std::string> earlier = restic.files;
   const bool has_fault = m.Chance(40);
   if (has_fault)
     (m.Chance(50) ? restic.after_upload : restic.before_forget) =
@@ -61,6 +110,7 @@ BackupAttempt TryClusterBackup(Model& m, const std::string& line) {
         absl::StrContains(m.last_output, "'mesos restore'") !=
             m.data.cluster_backups.foreign.empty(),
         m.last_output);
+    CheckBesideOtherCopies(m, earlier, attempt.counts);
   }
   restic.after_upload = restic.before_forget = absl::OkStatus();
   return attempt;
@@ -72,7 +122,7 @@ bool BackUpClusterByHand(Model& m) {
       m, absl::StrCat(kBackUpCluster, m.Chance(60) ? " --keep=1" : ""));
   m.checks.Always("after exit status 0, the repository has a backup",
                   attempt.counts || !attempt.has_succeeded);
-  if (attempt.counts && m.Chance(30))
+  if (attempt.counts && m.Chance(30) && m.data.cluster_backups.generation == 0)
     m.stack.mesos.backups.restic.DropNewTags();
   CheckClusterBackups(m);
   return true;
@@ -84,6 +134,7 @@ void TryScheduledClusterBackup(Model& m, int keep) {
   ClusterBackups& known = m.data.cluster_backups;
   const bool is_due = keep > 0 || known.days_since_success > 0;
   const bool is_regular = keep > 0 || known.days_since_success == 1;
+  const bool may_keep_more = HasBackupsOfOtherCopies(m);
   const BackupAttempt attempt = TryClusterBackup(
       m, keep > 0 ? absl::StrCat(kBackUpCluster, " --every=1d --keep=", keep)
                   : "backup --if_due");
@@ -96,7 +147,9 @@ void TryScheduledClusterBackup(Model& m, int keep) {
   if (attempt.counts && keep > 0) known.keep = keep;
   while (known.keep > 0 && std::ssize(known.by_day) > known.keep) {
     const std::string id = known.by_day.extract(known.by_day.begin()).mapped();
-    if (attempt.has_succeeded)
+    if (attempt.has_succeeded &&
+        (!may_keep_more || (known.since_other_copy >= kBackupsAfterCopy &&
+                            known.keep >= kBackupsAfterCopy)))
       m.checks.Always("a backup beyond --keep is removed",
                       !site.restic.files.contains(id), id);
   }
@@ -122,8 +175,36 @@ bool PassDaysOfClusterBackups(Model& m) {
   return true;
 }
 
+// A mistaken restore has made a copy, which keeps one backup.
+void BackUpRestoredCopy(Model& m) {
+  m.Note("a restored copy is backed up to the same location");
+  backup::MemoryRestic& restic = m.stack.mesos.backups.restic;
+  ClusterBackups& known = m.data.cluster_backups;
+  backup::RegistryBackup masters =
+      MastersIn(restic.files.at(restic.snapshots.back().id));
+  masters.generation = std::numeric_limits<uint32_t>::max();
+  const size_t before = restic.files.size();
+  backup::ClusterRepository repository = OpenClusterRepository(m);
+  const std::string file =
+      backup::EncodeCluster({{backup::kMastersPart, masters.Encode()}}).value();
+  absl::Status status = repository.Add({file}).status();
+  if (status.ok()) status = repository.RemoveDisplaced({.keep = 1});
+  m.checks.Always("no backup is removed while another copy may run",
+                  status.ok() && restic.files.size() == before + 1,
+                  status.message());
+  known.of_other_copies.insert(restic.snapshots.back().id);
+  known.since_other_copy = 0;
+  known.has_rival = true;
+}
+
 // It keeps one backup. If it comes first, this cluster is the new one.
 bool BackUpOtherCluster(Model& m) {
+  if (const ClusterBackups& known = m.data.cluster_backups;
+      known.since_other_copy > 0 && known.foreign.empty() &&
+      m.Has("restored copy", 50)) {
+    BackUpRestoredCopy(m);
+    return true;
+  }
   m.Note("another cluster is backed up to the same location");
   backup::MemoryRestic& restic = m.stack.mesos.backups.restic;
   const std::string masters =

@@ -154,6 +154,16 @@ std::string FindCommitUnderWay(Model& m) {
   const bool is_over =
       source.commit == news.git.head() && (hangs || source.operation.empty()) &&
       !(source.retries && news.releases.at(HeadRelease(m)).works);
+  if (source.is_restored && !source.waiting_commit.empty() &&
+      !source.is_submitted) {
+    const std::string problems =
+        json::ToText(m.AskMaster("/ui/problems?fresh=true"));
+    if (!absl::StrContains(problems, "'mesos follow news --now'"))
+      return "no problem names the waiting commit: " + problems;
+    AskForHead(m);
+    m.Run("follow news --now --detach", FactsOfAll(m));
+    return "the head is asked for";
+  }
   const auto deployments = m.Deployments({.name = "news"});
   return is_over && deployments && deployments->empty()
              ? ""
@@ -196,6 +206,15 @@ void OnFollowedStarted(Model& m, const Instance& instance) {
                    (!m.checks.IsCalmSince(*m.followed.unsettled_since) ||
                     m.Obstructions() != 0),
       instance.ToString());
+}
+
+void PushAfterBackup(Model& m) {
+  Followed& news = m.followed;
+  const int number = static_cast<int>(news.git.commits.size()) + 1;
+  news.git.commits.push_back({GitServer::ComposeOf(number)});
+  news.releases[number] = {.requests = 0, .is_cancelled = true};
+  news.unsettled_since = m.now();
+  m.Note("the branch has the unknown commit " + news.git.head());
 }
 
 void SettleFollowed(Model& m) {

@@ -170,6 +170,7 @@ void Data::OnBackupTask(const ObservedBackup& task) {
   }
   if (!task.is_complete) return;
   backup->is_doubtful = task.is_doubtful;
+  backup->ended = stack_.world.now();
   backed_up_at[volume.app] = backup->began;
   stack_.transcript.Add("the repository has the backup ", id, " of ", name);
   if (volume.stale_since && !task.is_doubtful)

@@ -32,6 +32,7 @@ struct Backup {
   std::string volume;
   bool is_doubtful = false;
   bool is_acknowledged = false;  // A command has said that it exists.
+  io::Instant ended = {};
 };
 
 struct Volume {
@@ -75,6 +76,11 @@ struct ClusterBackups {
   // The last regular snapshot of each day that is still to be kept.
   std::map<int64_t, std::string> by_day;
   std::set<std::string> foreign;  // The snapshots of the other cluster.
+  // The snapshots of this cluster's other copies, before or beside it.
+  std::set<std::string> of_other_copies;
+  int since_other_copy = 0;  // Its own backups after the last of those.
+  bool has_rival = false;    // The last one was made beside it.
+  uint32_t generation = 0;   // That of its last backup.
 };
 
 class Data {
@@ -105,6 +111,10 @@ class Data {
   std::set<std::string> scheduled_projects;  // Others may be scheduled too.
   OtherCluster other_cluster;
   ClusterBackups cluster_backups;
+  // Whether another copy of the cluster, before or beside it, may have backups
+  // of volumes.
+  bool has_former_copy = false;
+  bool has_rival = false;
 
  private:
   void OnBackupTask(const ObservedBackup& task);

@@ -38,6 +38,9 @@ struct Followed {
 };
 
 void OnFollowedStarted(Model& m, const Instance& instance);
+// The branch gets a commit that the cluster's backup lacks, and that may have
+// been rolled back since. It must wait for the user.
+void PushAfterBackup(Model& m);
 // Checks the promises in a calm cluster, and leaves a working commit deployed.
 void SettleFollowed(Model& m);
 

@@ -6,6 +6,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/backup/registry_backup.h"
+#include "core/cli/restore/old_masters.h"
 #include "core/cli/restore/restored_parts.h"
 #include "core/json/copy.h"
 #include "core/log/hosts/replica_change.h"
@@ -71,10 +73,42 @@ void StartRestored(Model& m, bool with_masters) {
   if (product.cluster.masters().size() > 1) m.stack.world.RunFor(1min);
 }
 
+bool SetFloatingAddress(Model& m) {
+  return CallServer(
+             m, MasterHostOf(m.stack.product, 0)[1],
+             "/v2/quorate/floating-address",
+             absl::StrCat(R"({"address": ")", OtherBalancer::kAddress, "\"}"))
+             .status == 200;
+}
+
+void StartOriginalsBalancer(Model& m) {
+  m.Note("the original's load balancer still has the floating address");
+  if (!m.other_balancer)
+    m.other_balancer = std::make_unique<OtherBalancer>(m.stack);
+  m.other_balancer->Start();
+}
+
+// The audit then requires that the problem has ended.
+void AwaitReportOfOriginal(Model& m) {
+  Recover(m);
+  m.checks.Await(
+      "another copy at the floating address is a problem", 2min, [&] {
+        const std::string all =
+            json::ToText(m.AskMaster("/ui/problems?fresh=true"));
+        return absl::StrContains(all, "second_copy:cluster:floating") ? ""
+                                                                      : all;
+      });
+  m.other_balancer->Stop();
+  m.stack.world.RunFor(20s);
+}
+
 // The frameworks, and perhaps the masters, lose all their disks. They return to
 // a backup, which may name the former copy of a volume.
 bool RestoreCluster(Model& m) {
-  if (!HasLogs(m) || !m.is_authorized() || m.has_former_server) return false;
+  // A restored cluster would ask which copy's backups it continues.
+  if (!HasLogs(m) || !m.is_authorized() || m.has_former_server ||
+      m.data.has_rival)
+    return false;
   // A persistent volume that is newer than the backup needs `mesos migrate`,
   // which the terminal lacks.
   if (m.projects.back().is_group &&
@@ -83,6 +117,10 @@ bool RestoreCluster(Model& m) {
   const io::Instant began = m.now();
   const Facts facts = FactsOfAll(m);
   const auto commits = m.followed.releases;
+  const bool is_deployed = !commits.empty() && !m.followed.unsettled_since;
+  const bool meets_original = !m.stack.faults.active() &&
+                              m.HasVariant("floating address", 30) &&
+                              SetFloatingAddress(m);
   const auto parts = ReadBackup(m, cli::RestoreKind::kAgentsAlive);
   Volume* const volume = m.AnyVolume([](const Volume& each) {
     return each.replica == 0 && !each.is_persistent;
@@ -117,7 +155,11 @@ bool RestoreCluster(Model& m) {
   }
   m.shown_events.clear();
   m.awaits_volume_lists = true;
+  m.data.has_former_copy = true;
+  if (is_deployed && m.HasVariant("later commit", 60)) PushAfterBackup(m);
+  if (meets_original) StartOriginalsBalancer(m);
   StartRestored(m, with_masters);
+  if (meets_original) AwaitReportOfOriginal(m);
   if (had_faults) m.stack.faults.Begin();
   return true;
 }
@@ -357,17 +399,49 @@ void CheckPaused(Model& m, const SpareHost& trial) {
                       0);
 }
 
+// As `mesos restore` does on `host`, before it writes anything.
+absl::Status AskOldMasters(Host& host, const backup::Parts& parts,
+                           cli::RestoreKind kind) {
+  ASSIGN_OR_RETURN(const auto masters, backup::RegistryBackup::Decode(
+                                           parts.at(backup::kMastersPart)));
+  return RunTool(host, [&](io::Environment& own, const ToolDone& done) {
+    return std::make_shared<cli::OldMasterSurvey>(
+        own.clock(), own.network(), masters,
+        cli::OldMasterSurvey::Options{.kind = kind,
+                                      .authorization = LoginOf("admin")},
+        [done](const auto& found) { done(found.refusal); });
+  });
+}
+
 // The trial is on the cluster's own network, and is no fault of the cluster.
+// With a mistyped flag, a restore that is not refused must be as harmless.
 bool TryBackup(Model& m) {
+  using enum cli::RestoreKind;
   if (!HasLogs(m) || !m.is_authorized()) return false;
-  const auto parts = ReadBackup(m, cli::RestoreKind::kTrial);
+  const cli::RestoreKind kind =
+      m.Has("mistyped flag", 40)
+          ? m.OneOf<cli::RestoreKind>({kAgentsLost, kAgentsAlive})
+          : kTrial;
+  const auto parts = ReadBackup(m, kind);
   m.checks.WhenCalm("a backup of the cluster can be tried", m.step_began(),
                     parts.ok() || m.stack.faults.lasting(),
                     parts.status().message());
   if (!parts.ok()) return true;
   const OnWorkingHosts working(m);
-  m.Note("the backup is restored as a trial");
+  m.Note(kind == kTrial ? "the backup is restored as a trial"
+                        : "the backup is restored with --agents by mistake");
   SpareHost& trial = NewSpare(m);
+  trial.servers()[0].node->Boot();
+  const absl::Status allowed =
+      AskOldMasters(*trial.servers()[0].node, *parts, kind);
+  trial.PowerOff();
+  if (!allowed.ok()) {
+    m.checks.Always(
+        "only a real restore is refused, and the refusal names --trial",
+        kind != kTrial && absl::StrContains(allowed.message(), "--trial"),
+        allowed.message());
+    return true;
+  }
   for (const LogServer& server : trial.servers()) {
     server.node->Boot();
     RequireTool(m, Unpack(*parts, server, m.random()));

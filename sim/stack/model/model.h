@@ -35,6 +35,7 @@
 #include "sim/stack/model/followed.h"
 #include "sim/stack/model/project.h"
 #include "sim/stack/model/traffic.h"
+#include "sim/stack/other_balancer.h"
 #include "sim/stack/stack.h"
 
 namespace quorate::sim::stack::model {
@@ -179,6 +180,7 @@ class Model {
   bool was_refused = false;  // The last command claims to have changed nothing.
   bool has_master_failed = false;
   std::vector<std::shared_ptr<SpareHost>> spares;
+  std::unique_ptr<OtherBalancer> other_balancer;
   bool has_former_server = false;  // It boots at the next checkpoint.
   bool has_transfers = false;      // Some command may have begun one.
   // A restored Marathon opens no volume until every host has listed its copies.

@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "core/history/entry_table.h"
 #include "core/json/copy.h"
+#include "sim/stack/model/advice.h"
 #include "sim/stack/model/observation.h"
 
 namespace quorate::sim::stack::model {
@@ -156,6 +157,10 @@ std::string FindProblem(Model& m) {
     if (id.starts_with("volume_diverged")) {
       for (auto& [name, volume] : m.data.volumes) volume.replaced.clear();
       RunRemedy(m, problem["remedy"].AsString());
+    }
+    if (id.starts_with("migration_missing") && m.has_transfers) {
+      const std::string app = id.substr(id.find('/'));
+      RestartService(m, m.ProjectOf(app), "restart " + app);
     }
     return json::ToText(problem);
   }

@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/json/copy.h"
+#include "sim/stack/model/advice.h"
 #include "sim/stack/model/backup_steps.h"
 #include "sim/stack/model/steps.h"
 
@@ -48,9 +49,38 @@ bool IsListed(Model& m, const std::string& app, const Backup& backup) {
   return absl::StrContains(json::ToText(list["backups"]), backup.id);
 }
 
-// Runs a command that gives the volume one of `rows`.
+// The last command has restored `backup`, after a time without faults.
+void CheckNamedMigration(Model& m, const Volume& volume, const Backup& backup) {
+  const Project& project = m.ProjectOf(volume.app);
+  const auto& faults = m.stack.world.faults();
+  if (faults.of(Fault::kClockJump) + faults.of(Fault::kClockOffset) > 0 ||
+      volume.is_persistent || !project.state.contains(kMigration))
+    return;
+  const Instance* last = nullptr;
+  for (const Instance& each : m.stack.instances.history()) {
+    if (each.app == project.IdOf(kMigration)) last = &each;
+  }
+  // A rollback runs no migration, so the last run may be of another version.
+  if (last == nullptr || last->wait_status != 0 ||
+      last->revision !=
+          project.ReleaseOf(project.state.at(kMigration)).container)
+    return;
+  const bool is_named = absl::StrContains(
+      m.last_output, "'mesos restart " + project.IdOf(kMigration));
+  if (last->started > backup.ended)
+    m.checks.WhenCalm("a restore names a migration that its data lacks",
+                      last->started, is_named, m.last_output);
+  if (*last->ended + 10s < backup.began)
+    m.checks.WhenCalm(
+        "a restore names no migration that its data has", last->started,
+        !absl::StrContains(m.last_output, "data of " + volume.name + " is") ||
+            MayHaveSchedules(m) || !m.is_careful(),
+        m.last_output);
+}
+
+// Runs a command that gives the volume one of `rows`. `backup` may be null.
 void SetBack(Model& m, Volume& volume, const std::string& flags, Rows rows,
-             Facts facts) {
+             Facts facts, const Backup* backup = nullptr) {
   const Volume before = volume;
   const bool is_latest = absl::StrContains(flags, "latest");
   const size_t backups = volume.backups.size();
@@ -67,6 +97,7 @@ void SetBack(Model& m, Volume& volume, const std::string& flags, Rows rows,
                                 forces ? " --force" : ""),
                    facts | If(volume.replica > 0 && !forces, kLosesData)))
     return;
+  if (backup != nullptr && facts == 0) CheckNamedMigration(m, volume, *backup);
   if (!Inspect(m, volume)) return;
   for (size_t i = backups; is_latest && i < volume.backups.size(); ++i)
     rows.insert(volume.backups[i].rows.begin(), volume.backups[i].rows.end());
@@ -91,6 +122,9 @@ Backup AnyBackup(Model& m, const Volume& volume) {
 bool Restore(Model& m) {
   Volume* const volume = m.AnyVolume(HasBackup);
   if (volume == nullptr) return false;
+  if (Project& project = m.ProjectOf(volume->app);
+      project.state.contains(kMigration) && m.HasVariant("migration since", 50))
+    RestartService(m, project, "restart " + project.IdOf(kMigration));
   const Facts facts = FactsOf(m, *volume);
   const Backup backup = AnyBackup(m, *volume);
   // Marathon remembers the repository of the backups that it lists.
@@ -102,8 +136,28 @@ bool Restore(Model& m) {
           // volume may have got another one since.
           facts | If(volume->is_persistent && volume->found.size() > 1 &&
                          backup.id == "latest",
-                     kNoVersion));
+                     kNoVersion),
+          backup.id == "latest" ? nullptr : &backup);
   return true;
+}
+
+// A mistaken restore has made a copy of the cluster, with an empty volume.
+void BackUpBesideCopy(Model& m, Volume& volume) {
+  const char* const method = " --no-stop --no-live";
+  const io::Instant began = m.now();
+  if (!BackUp(m, volume, 3, method)) return;
+  const std::string former = volume.backups.back().id;
+  m.Note("a restored copy backs " + volume.name + " up to the same location");
+  m.data.has_rival = true;
+  m.data.other_cluster.back_up_as_copy(volume.name);
+  if (!BackUp(m, volume, 1, method) || MayHaveSchedules(m)) return;
+  m.checks.WhenCalm(
+      "a backup reports another copy just while that runs", began,
+      absl::StrContains(m.last_output, "another copy of this cluster"),
+      m.last_output);
+  const bool is_kept = std::ranges::count(ListedBackups(m, volume), former) > 0;
+  m.checks.WhenCalm("no backup is removed while another copy may run", began,
+                    is_kept, former);
 }
 
 // Another cluster backs up empty volumes of the same names. The promises about
@@ -111,6 +165,10 @@ bool Restore(Model& m) {
 bool ShareVolumeRepositories(Model& m) {
   Volume* const volume = m.AnyVolume();
   if (volume == nullptr) return false;
+  if (!volume->is_persistent && m.HasVariant("restored copy", 40)) {
+    BackUpBesideCopy(m, *volume);
+    return true;
+  }
   const auto back_up = [&] {
     return BackUp(m, *volume, m.Draw(1, 3), " --no-stop --no-live");
   };

@@ -18,25 +18,6 @@
 namespace quorate::marathon {
 namespace {
 
-// The dependencies of `spec` and of the groups above it, after `change`.
-std::vector<std::string> PrerequisitesOf(const Catalog& catalog,
-                                         const Change& change,
-                                         const RunSpec& spec) {
-  std::vector<std::string> ids = spec.dependencies;
-  for (absl::string_view id = spec.id; id != kRootId;) {
-    id = ParentId(id);
-    const auto changed = change.groups.find(std::string(id));
-    const GroupSpec* group =
-        changed != change.groups.end() && changed->second.after
-            ? &*changed->second.after
-            : catalog.FindGroup(id);
-    if (group == nullptr) continue;
-    ids.insert(ids.end(), group->dependencies.begin(),
-               group->dependencies.end());
-  }
-  return ids;
-}
-
 bool IsDueToRun(const Workload& workload, const RunSpecPtr& spec) {
   return spec && RunsOnce(*spec) && spec->instances > 0 &&
          spec->last_config_change_at > workload.completed_config;
@@ -154,6 +135,24 @@ bool PartsFromMigration(const Change& change, const Workload& waiting,
 }
 
 }  // namespace
+
+std::vector<std::string> PrerequisitesOf(const Catalog& catalog,
+                                         const Change& change,
+                                         const RunSpec& spec) {
+  std::vector<std::string> ids = spec.dependencies;
+  for (absl::string_view id = spec.id; id != kRootId;) {
+    id = ParentId(id);
+    const auto changed = change.groups.find(std::string(id));
+    const GroupSpec* group =
+        changed != change.groups.end() && changed->second.after
+            ? &*changed->second.after
+            : catalog.FindGroup(id);
+    if (group == nullptr) continue;
+    ids.insert(ids.end(), group->dependencies.begin(),
+               group->dependencies.end());
+  }
+  return ids;
+}
 
 PendingMigrations PendingMigrationsOf(const State& state,
                                       const DeploymentPlan& plan) {

@@ -17,6 +17,11 @@
 
 namespace quorate::marathon {
 
+// The dependencies of `spec` and of the groups above it, after `change`.
+std::vector<std::string> PrerequisitesOf(const Catalog& catalog,
+                                         const Change& change,
+                                         const RunSpec& spec);
+
 // For each migration that has yet to succeed in `plan`, or in a deployment that
 // `plan` awaits, the ids in `plan` whose new definitions wait for it.
 using PendingMigrations = std::map<std::string, std::vector<std::string>>;

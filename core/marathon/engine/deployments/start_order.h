@@ -13,6 +13,12 @@ namespace quorate::marathon {
 // The id whose start keeps `workload` from launching and killing, or empty.
 std::string UnstartedDependency(const State& state, const Workload& workload);
 
+// The id of a direct or indirect dependency that keeps the one-shot app
+// `workload` from running, or empty. Such a dependency has volumes, and waits
+// for them or is still starting. The run would fail, and is not repeated.
+std::string AwaitedDataService(const State& state, const Workload& workload,
+                               io::Instant now);
+
 }  // namespace quorate::marathon
 
 #endif  // QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_START_ORDER_H_

@@ -172,6 +172,8 @@ TaskFailure FailureOfTask(const Instance& instance, const Task& task,
 
 void RecordSuccess(Context& context, Workload& workload) {
   CountFinishedRun(workload);
+  if (RunsOnce(*workload.active))
+    workload.completed_at = context.clock.WallNow();
   Resume(context, workload);
 }
 

@@ -100,6 +100,22 @@ void Commits::Recover() {
   }
 }
 
+void Commits::OnRestored() {
+  for (const auto& [id, stored] : sources_.all()) {
+    if (!stored.record.has_repository() || stored.record.hold()) continue;
+    if (AwaitsHead(id)) Overrule(id);
+    // A project that was never deployed has no version to protect.
+    if (stored.record.state() == Source::WAITING) continue;
+    Source source = stored.record;
+    source.set_is_restored(true);
+    Save(id, source);
+  }
+}
+
+bool Commits::WaitsAfterRestore(const Source& source) {
+  return source.is_restored() && !source.progress().waiting_commit().empty();
+}
+
 void Commits::Request(const std::string& id, Source source,
                       const Source::Progress& wish) {
   CancelRunning(id, "a user has asked for a new deployment");
@@ -113,6 +129,7 @@ void Commits::Request(const std::string& id, Source source,
   source.clear_commit();
   source.clear_log();
   source.clear_fetch_error();
+  source.clear_is_restored();
   *source.mutable_progress() = wish;
   source.mutable_progress()->set_former_commit(former);
   Save(id, source);
@@ -142,6 +159,7 @@ void Commits::Begin(const std::string& id, Source& source,
 
 void Commits::OnHead(Source& source, const std::string& head) const {
   const bool is_new = head != source.commit();
+  if (!is_new) source.clear_is_restored();
   if (is_new && IsOverruling(source)) return Skip(head, source);
   source.mutable_progress()->clear_overrules_until();
   source.mutable_progress()->set_waiting_commit(is_new ? head : "");
@@ -161,7 +179,8 @@ void Commits::OnReport(const std::string& id, const Report& report) {
   const bool begins = report.state == Source::DEPLOYING && !source.hold();
   if (report.head || begins) {
     const bool is_held_back =
-        source.progress().is_paused() || (is_new && IsOverruling(source));
+        source.progress().is_paused() ||
+        (is_new && (IsOverruling(source) || source.is_restored()));
     OnHead(source, report.head.value_or(commit));
     if (!report.state || is_held_back) return Save(id, source);
   }
@@ -323,7 +342,9 @@ void Commits::Overrule(const std::string& id) {
   const bool lacks_head =
       source.commit().empty() &&
       (AwaitsHead(id) || !source.progress().former_commit().empty());
-  const std::string waiting = source.progress().waiting_commit();
+  // After a restore, it waits for a request whatever else the user does.
+  const std::string waiting =
+      source.is_restored() ? "" : source.progress().waiting_commit();
   if (source.hold() ||
       (waiting.empty() &&
        (source.progress().is_cancelled() ||
@@ -364,7 +385,8 @@ void Commits::SetPaused(const std::string& id, bool is_paused) {
   const bool cuts_short = is_paused && (Building(id) != nullptr || IsDue(id));
   if (cuts_short) Overrule(id);
   Source source = sources_.Find(id)->record;
-  if (source.progress().is_cut_short()) return Request(id, source);
+  if (source.progress().is_cut_short() && !source.is_restored())
+    return Request(id, source);
   source.mutable_progress()->set_is_paused(is_paused);
   source.mutable_progress()->set_is_cut_short(cuts_short);
   Save(id, source);
@@ -451,7 +473,8 @@ bool Commits::IsDue(const std::string& id) const {
          (source != nullptr && !source->record.hold() &&
           (WillRetry(source->record) ||
            (!source->record.progress().waiting_commit().empty() &&
-            !source->record.progress().is_paused())));
+            !source->record.progress().is_paused() &&
+            !source->record.is_restored())));
 }
 
 std::string Commits::NewestCommit(const std::string& id) const {

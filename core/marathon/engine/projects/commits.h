@@ -53,6 +53,9 @@ class Commits {
   Commits(Context& context, Sources& sources, StoredOperations& operations,
           const Projects& projects, const ProjectJobs& jobs);
   void Recover();
+  // Marathon's store has just been restored from a backup. This follows
+  // Recover.
+  void OnRestored();
 
   // Stores `source`, and has its latest commit deployed as `wish` says.
   void Request(const std::string& id, Source source,
@@ -89,6 +92,8 @@ class Commits {
   bool IsBusy(const std::string& id) const;
   bool IsRolledBack(const std::string& id) const;
   static bool WillRetry(const Source& source);
+  // Whether a head that the backup does not know waits for a user's request.
+  static bool WaitsAfterRestore(const Source& source);
   // The services that wait at their canaries.
   std::vector<std::string> HeldServices(const std::string& id) const;
 

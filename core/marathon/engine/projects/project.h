@@ -32,6 +32,7 @@ struct VersionFiles {
   std::string commit;
   // Some service was deployed from other files, or was changed by itself.
   bool differs = false;
+  std::string subject = {};  // That of the commit, if its follower has sent it.
 };
 
 // A translation of Compose files is named after the first release that had it.

@@ -40,7 +40,8 @@ std::optional<ProjectVersion> DecodeProjectVersion(
       .is_saved = true,
       .user = record.user(),
       .source = {.commit = record.commit(),
-                 .differs = record.differs_from_files()}};
+                 .differs = record.differs_from_files(),
+                 .subject = record.subject()}};
   for (const records::ProjectVersion::File& file : record.files())
     version.source.files.emplace_back(file.path(), file.content());
   version.bytes = version.source.Bytes();
@@ -71,6 +72,8 @@ records::ProjectVersion RecordOfVersion(int64_t number,
     record.add_services(EncodeSpec(*spec));
   record.set_user(version.user);
   record.set_commit(version.source.commit);
+  if (!version.source.subject.empty())
+    record.set_subject(version.source.subject);
   record.set_differs_from_files(version.source.differs);
   for (const auto& [path, content] : version.source.files) {
     records::ProjectVersion::File& file = *record.add_files();

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <functional>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/backup/schedule.h"
 #include "core/http/message.h"
@@ -22,6 +23,7 @@ using SeriesHistory = records::BackupPlan::Series;
 constexpr absl::string_view kBackupsKey = "backups:";
 constexpr absl::string_view kBackupScopeKey = "backup-scope:";
 constexpr char kBackupClusterKey[] = "backup-cluster";
+constexpr char kBackupCopyKey[] = "backup-copy";
 // Each attempt may stop the app, so a period has few of them.
 constexpr int kBackupAttemptsPerPeriod = 4;
 constexpr int64_t kMaxClockStepSeconds = 60;
@@ -107,9 +109,13 @@ absl::Status BackupPlans::Load(const store::State& stored) {
   RETURN_IF_ERROR(LoadBackupPlans(stored, kBackupScopeKey, scopes_));
   if (stored.contains(kBackupClusterKey))
     cluster_ = stored.at(kBackupClusterKey);
-  // Release 3.1 left passwords in errors.
+  if (stored.contains(kBackupCopyKey)) copy_ = stored.at(kBackupCopyKey);
   for (auto& [key, plan] : plans_) {
     for (SeriesHistory& each : *plan.mutable_series()) {
+      // Releases before 3.5 did not record the creation.
+      if (each.has_last_success() || !each.backups().empty())
+        plan.set_created_repository(plan.settings().repository());
+      // Release 3.1 left passwords in errors.
       each.set_last_error(
           WithoutPasswords(each.last_error(), plan.settings().repository()));
     }
@@ -203,6 +209,24 @@ std::string BackupPlans::Metrics() const {
   return out.Take();
 }
 
+// In a directory, each host of an inherited schedule may need a repository.
+bool BackupPlans::MayCreateRepository(const records::Transfer& backup) const {
+  const records::BackupPlan& plan = Of(PlanOf(backup));
+  const std::string& location = backup.settings().repository();
+  return location != plan.settings().repository() ||
+         location != plan.created_repository() ||
+         (plan.has_scope() && IsDirectory(location) &&
+          !HistoryOf(PlanOf(backup), BackupSeriesOf(backup))
+               .has_last_success());
+}
+
+void BackupPlans::BecomeNewCopy() {
+  int64_t former = 0;
+  if (!absl::SimpleAtoi(copy_, &former)) former = 0;
+  copy_ = absl::StrCat(std::max(former + 1, context_.WallSeconds()));
+  context_.engine.journal.Put(kBackupCopyKey, copy_);
+}
+
 void BackupPlans::OnVolumeCreated(const std::string& name) {
   inherited_for_.reset();
   for (auto& [key, plan] : plans_) {
@@ -232,6 +256,7 @@ records::BackupOwner BackupPlans::OwnerOf(const std::string& key,
   const SeriesHistory& history = HistoryOf(key, series);
   records::BackupOwner owner;
   owner.set_cluster(cluster_);
+  owner.set_copy(copy_);
   *owner.mutable_foreign() = history.foreign_backups();
   for (const std::string& id : history.backups()) {
     if (std::ranges::count(owner.foreign(), id) == 0) owner.add_own(id);
@@ -314,6 +339,8 @@ void BackupPlans::OnBackupEnded(const records::Transfer& backup) {
   history.set_last_error(backup.error());
   history.set_last_order(std::max(history.last_order(), backup.order()));
   if (succeeded) {
+    plans_.at(key).set_created_repository(backup.settings().repository());
+    history.set_has_rival(backup.found_rival());
     if (history.backups().empty()) history.set_origin(backup.origin());
     ListKeptBackups(backup, history);
     // The damaged part is checked again until it is repaired.

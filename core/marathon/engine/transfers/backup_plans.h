@@ -74,6 +74,12 @@ class BackupPlans {
   // The families marathon_volume_backup_*, in Prometheus' format.
   std::string Metrics() const;
 
+  // Whether this backup may create its repository. One that was created and is
+  // missing, as on a share that is not mounted, is an error.
+  bool MayCreateRepository(const records::Transfer& backup) const;
+
+  // Marathon's store has just been restored from a backup.
+  void BecomeNewCopy();
   void OnVolumeCreated(const std::string& name);
   // Gives the backup a new origin if its data may not continue the last one's.
   // Also sets its owner and its period.
@@ -107,6 +113,7 @@ class BackupPlans {
 
   const TransferContext& context_;
   std::string cluster_;  // Its name in repositories. Empty until it is needed.
+  std::string copy_;     // See BackupOwner.
   Plans plans_;
   Plans scopes_;
   // The ClockOffset at this leader's start, and at its last backup of a series.

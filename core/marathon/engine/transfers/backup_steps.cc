@@ -145,10 +145,8 @@ Transfer::Steps Transfer::StepsWithoutSnapshot() const {
 // This does not look for the repository first, because restic 0.18 would wait a
 // quarter of an hour for a missing bucket.
 Transfer::Done Transfer::CreateRepository() {
-  const std::string& location = record_.settings().repository();
   const bool may_be_unmounted =
-      record_.needs_neighbor() &&
-      (location.starts_with("/") || location.starts_with("local:"));
+      record_.needs_neighbor() && IsDirectory(record_.settings().repository());
   Done done = RunTask(source_,
                       {{"VOLUME_NEEDS_NEIGHBOR", may_be_unmounted ? "1" : ""}});
   if (absl::IsAlreadyExists(done.status())) return true;
@@ -448,10 +446,20 @@ Transfer::Done Transfer::Seal() {
     record_.set_order(last + 1);
     return Then({steps_[step_]});
   }
-  auto [kept, foreign, forgotten] = found->Retain(
-      *made, record_.found_damage() ? 0 : record_.settings().keep(),
-      record_.settings().every_seconds());
-  if (!foreign.empty()) record_.add_warnings(backup::kSharedLocation);
+  const backup::Rivals rivals = found->RivalsIn(made->series);
+  const backup::Retention retention =
+      rivals.Limit({record_.found_damage() ? 0 : record_.settings().keep(),
+                    record_.settings().every_seconds()});
+  auto [kept, foreign, forgotten] =
+      found->Retain(*made, static_cast<int>(retention.keep), retention.every);
+  if (rivals.one_may_run) forgotten.clear();
+  record_.set_found_rival(rivals.one_runs);
+  if (rivals.one_runs) {
+    record_.add_warnings(
+        absl::StrCat(backup::kSecondCopy, "; ", backup::kSecondCopyRemedy));
+  } else if (foreign.size() > rivals.backups.size()) {
+    record_.add_warnings(backup::kSharedLocation);
+  }
   const int own = static_cast<int>(kept.size());
   kept.insert(kept.begin(), foreign.begin(), foreign.end());
   record_.mutable_kept_backups()->Assign(

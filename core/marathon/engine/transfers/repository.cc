@@ -87,7 +87,8 @@ StoredBackup BackupOfSnapshot(SnapshotTags tags,
                       .extra = tags.contains("extra"),
                       .doubtful = tags.contains("doubtful"),
                       .untimely = tags.contains("untimely"),
-                      .cluster = tags["cluster"]};
+                      .cluster = tags["cluster"],
+                      .copy = tags["copy"]};
   if (int64_t order = 0; absl::SimpleAtoi(tags["order"], &order))
     stored.order = std::max(stored.order, order);
   if (int64_t period = 0; absl::SimpleAtoi(tags["period"], &period))
@@ -129,7 +130,7 @@ absl::StatusOr<Repository> Repository::Parse(
     const StoredBackup& part = found.snapshots_[words[1]] =
         BackupOfSnapshot(tags, owner);
     if (!tags.contains("complete") || part.id.empty()) continue;
-    const IdAndCluster key(part.id, part.cluster);
+    const IdAndCluster key(part.id, part.cluster + " " + part.copy);
     StoredBackup& whole = found.backups_.try_emplace(key, part).first->second;
     whole.order = std::max(whole.order, part.order);
     whole.snapshots[tags["volume"]] = words[1];
@@ -154,7 +155,46 @@ absl::StatusOr<Repository> Repository::Parse(
     }
     found.backups_.erase(id);
   }
+  found.FindRivals(owner);
   return found;
+}
+
+void Repository::FindRivals(const records::BackupOwner& owner) {
+  std::map<std::string, std::vector<StoredBackup*>> by_series;
+  for (auto& [key, each] : backups_) {
+    if (each.is_own) by_series[each.series].push_back(&each);
+  }
+  for (auto& [series, all] : by_series) {
+    std::ranges::stable_sort(all, {}, &StoredBackup::order);
+    std::vector<std::string> copies;
+    bool has_begun = false;
+    for (const StoredBackup* each : all) {
+      has_begun |= owner.has_copy() && each->copy == owner.copy();
+      // A leader of 3.4 has made or listed it, and names no copy.
+      const bool is_untagged =
+          has_begun && each->copy.empty() &&
+          std::ranges::count(owner.own(), each->id) > 0 &&
+          !backups_.contains({each->id, each->cluster + " " + owner.copy()});
+      copies.push_back(is_untagged ? owner.copy() : each->copy);
+    }
+    std::ranges::reverse(all);
+    std::ranges::reverse(copies);
+    // A copy without backups cannot tell which of two others it continues.
+    if (!has_begun) {
+      if (backup::Rivals::Of(copies.front(), copies).one_runs)
+        contested_.insert(series);
+      continue;
+    }
+    rivals_[series] = backup::Rivals::Of(owner.copy(), copies);
+    for (const size_t i : rivals_[series].backups) {
+      all[i]->is_own = false;
+      all[i]->is_rivals = true;
+    }
+  }
+}
+
+backup::Rivals Repository::RivalsIn(const std::string& series) const {
+  return rivals_.contains(series) ? rivals_.at(series) : backup::Rivals();
 }
 
 std::vector<const StoredBackup*> Repository::OldestFirst() const {
@@ -165,11 +205,32 @@ std::vector<const StoredBackup*> Repository::OldestFirst() const {
   return all;
 }
 
+absl::Status Repository::AskForCopy(const std::string& series) const {
+  std::map<std::string, std::string> latest;  // By copy.
+  for (const StoredBackup* each : OldestFirst()) {
+    if (each->series != series || !each->is_own) continue;
+    latest[each->copy] = absl::StrCat(
+        each->id, each->copy.empty()
+                      ? " (of the original)"
+                      : " (of the restored copy " + each->copy + ")");
+  }
+  std::string choices;
+  for (const auto& [copy, text] : latest) absl::StrAppend(&choices, " ", text);
+  return client::Because(
+      client::kNoBackupCode,
+      absl::FailedPreconditionError(absl::StrCat(
+          "two copies of the cluster have backed ", series,
+          " up side by side; for --backup, name the latest of the one that was "
+          "in use:",
+          choices)));
+}
+
 absl::StatusOr<StoredBackup> Repository::Find(const std::string& id,
                                               const std::string& series) const {
   const bool latest = id == "latest";
   // The snapshot that cannot be read may be the latest.
   if (latest && !damage_.empty()) return DamagedBackup(damage_);
+  if (latest && contested_.contains(series)) return AskForCopy(series);
   std::vector<std::string> others;
   std::vector<const StoredBackup*> all = OldestFirst();
   if (latest) std::ranges::stable_partition(all, &StoredBackup::doubtful);
@@ -203,7 +264,7 @@ std::vector<StoredBackup> Repository::LatestOfOthers(
 int64_t Repository::LastOrder(const std::string& series) const {
   int64_t last = 0;
   for (const auto& [id, backup] : backups_) {
-    if (backup.series == series && backup.is_own)
+    if (backup.series == series && (backup.is_own || backup.is_rivals))
       last = std::max(last, backup.order);
   }
   return last;
@@ -231,6 +292,7 @@ Repository::Selection Repository::Retain(const StoredBackup& made, int keep,
   std::set<std::string> forgotten;
   for (const auto& [id, part] : snapshots_) {
     if (part.series == made.series &&
+        (part.copy == made.copy || part.copy.empty()) &&
         (part.is_own ||
          (part.cluster.empty() && unnamed_are_own == std::set{true})))
       forgotten.insert(id);

@@ -18,6 +18,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/backup/retention.h"
 #include "core/marathon/engine/transfers/transfer.pb.h"
 
 namespace quorate::marathon {
@@ -49,6 +50,8 @@ struct StoredBackup {
   std::optional<int64_t> period;  // The beginning of that of its schedule.
   std::string cluster;            // Releases before 3.4 left it empty.
   bool is_own = true;
+  std::string copy = {};  // See BackupOwner.
+  bool is_rivals = false;
 };
 
 struct RepositoryLock {
@@ -64,13 +67,17 @@ class Repository {
 
   // `id` may be "latest", which means the latest of `series`. That is another
   // cluster's only if all are, and among the rest doubtful only if all are.
+  // It is an error if two other copies of this cluster have written last.
   absl::StatusOr<StoredBackup> Find(const std::string& id,
                                     const std::string& series) const;
 
   // The latest backup in `series` of each other cluster.
   std::vector<StoredBackup> LatestOfOthers(const std::string& series) const;
 
-  // The highest order of this cluster in `series`, or 0.
+  // What the backups in `series` say about other copies of this cluster.
+  backup::Rivals RivalsIn(const std::string& series) const;
+
+  // The highest order of any copy of this cluster in `series`, or 0.
   int64_t LastOrder(const std::string& series) const;
 
   struct Selection {
@@ -94,18 +101,27 @@ class Repository {
 
  private:
   std::vector<const StoredBackup*> OldestFirst() const;
+  void FindRivals(const records::BackupOwner& owner);
+  absl::Status AskForCopy(const std::string& series) const;
 
-  // Two clusters with one schedule may give their backups the same id.
+  // Two clusters or copies with one schedule may give their backups one id.
   using IdAndCluster = std::pair<std::string, std::string>;
   std::map<IdAndCluster, StoredBackup> backups_;  // The complete ones.
   // What each snapshot says of its backup, by the snapshot's id.
   std::map<std::string, StoredBackup> snapshots_;
+  std::map<std::string, backup::Rivals> rivals_;  // By series.
+  std::set<std::string> contested_;  // The series that have no clear latest.
   std::vector<RepositoryLock> locks_;
   std::string damage_;  // Why a snapshot could not be read.
 };
 
 // The "N/T" of restic's --read-data-subset. T consecutive checks read all data.
 std::string CheckedPart(uint64_t check_number, int64_t volume_bytes);
+
+// Whether the location is a path, which hosts may or may not share.
+inline bool IsDirectory(const std::string& location) {
+  return location.starts_with("/") || location.starts_with("local:");
+}
 
 // In seconds since the Unix epoch.
 std::optional<int64_t> TimeOfBackup(const std::string& id);

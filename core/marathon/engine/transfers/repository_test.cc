@@ -45,6 +45,29 @@ TEST(Repository, RetentionKeepsTheNewBackupAndOtherSeries) {
   EXPECT_EQ(forgotten("1", 1), (Ids{"b", "d", "e"}));
 }
 
+TEST(Repository, ACopyDisownsWhatAnotherWritesAfterItHasBegun) {
+  constexpr char kCopies[] =
+      "snapshot a paused series=/s,backup=1,cluster=c,complete\n"
+      "snapshot b paused series=/s,backup=2,cluster=c,copy=7,complete\n"
+      "snapshot c paused series=/s,backup=3,cluster=c,complete\nlisted\n";
+  records::BackupOwner owner;
+  owner.set_cluster("c");
+  const auto seen = [&] { return Repository::Parse(kCopies, owner).value(); };
+  for (const char* copy : {"", "7"}) {
+    owner.set_copy(copy);
+    EXPECT_TRUE(seen().RivalsIn("/s").one_runs) << copy;
+  }
+  EXPECT_EQ(seen().Find("latest", "/s")->id, "2");
+  // A leader of 3.4 has made the last one.
+  owner.add_own("3");
+  EXPECT_FALSE(seen().RivalsIn("/s").one_runs);
+  EXPECT_EQ(seen().Find("latest", "/s")->id, "3");
+  // A cluster that has just been restored may continue either.
+  owner.set_copy("8");
+  EXPECT_TRUE(absl::IsFailedPrecondition(seen().Find("latest", "/s").status()));
+  EXPECT_TRUE(seen().Find("3", "/s")->is_own);
+}
+
 TEST(Repository, ABackupFromAWrongClockIsNotTheLatestForGood) {
   const Repository all = Listing(
       "snapshot a paused series=/s,backup=19700102T000000Z-1,complete\n"

@@ -65,7 +65,7 @@ void WarnOfEarlierData(const Repository& repository, const StoredBackup& latest,
 void WarnOfOtherClusters(const Repository& repository,
                          const StoredBackup& chosen,
                          records::Transfer& record) {
-  if (!chosen.is_own) {
+  if (!chosen.is_own && !chosen.is_rivals) {
     record.add_warnings(absl::StrCat(
         "this cluster has not made the backup ", chosen.id,
         "; 'mesos restore' on a new host brings back a whole lost cluster"));
@@ -73,6 +73,13 @@ void WarnOfOtherClusters(const Repository& repository,
   if (record.backup() != "latest") return;
   for (const StoredBackup& other : repository.LatestOfOthers(chosen.series)) {
     if (other.snapshots == chosen.snapshots) continue;
+    if (other.is_rivals) {
+      if (other.order >= chosen.order)
+        record.add_warnings(absl::StrCat(
+            "another copy of this cluster has made the later backup ",
+            other.id));
+      continue;
+    }
     record.add_warnings(absl::StrCat(
         "the backups of another cluster were passed over; --backup=", other.id,
         " restores its latest, and 'mesos restore' on a new host all of that "

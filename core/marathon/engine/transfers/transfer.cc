@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "core/base/mutation.h"
 #include "core/client/causes.h"
 #include "core/http/message.h"
@@ -16,6 +17,7 @@
 #include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/placement/offer_demand.h"
 #include "core/marathon/engine/private_messages.h"
+#include "core/marathon/engine/volumes/missing_migrations.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/scheduler/call_queue.h"
 #include "core/volume_protocol/inquiry/channel.h"
@@ -578,14 +580,40 @@ Transfer::Done Transfer::StopUsers() {
                               &volumes::Answer::Volume::in_use);
 }
 
+void Transfer::NoteContentsOfTarget() {
+  std::optional<io::WallTime> time;
+  // The id has whole seconds, and the files are read more than a second later.
+  if (const std::optional<int64_t> seconds = TimeOfBackup(backup_.id))
+    time = io::WallTime(std::chrono::seconds(*seconds + 1));
+  if (!IsNamedSeries(record_.series()) ||
+      (!time && record_.kind() != record_.MOVE))
+    return;
+  for (const absl::string_view id : absl::StrSplit(record_.target(), ','))
+    context_.named.NoteContents(std::string(id), time);
+}
+
+void Transfer::WarnOfMissingMigrations() {
+  if (record_.kind() == record_.MOVE) return;
+  for (const MissingMigration& each :
+       MissingMigrations(context_.engine.state)) {
+    if (std::ranges::any_of(volume_->Names(), [&](const std::string& name) {
+          return each.volumes.contains(name);
+        }))
+      record_.add_warnings(absl::StrCat(each.Summary(), "; ", each.Remedy()));
+  }
+}
+
 Transfer::Done Transfer::Switch() {
   if (server_) std::exchange(server_, nullptr)->Kill();
   record_.set_source_agent(volume_->AgentOf(record_.source())->id);
   const bool drops_writes =
       record_.has_undoes() && record_.kind() == record_.REVERT;
-  record_.set_kept_for_good(FormerHostIsOff() || drops_writes);
+  record_.set_kept_for_good((FormerHostIsOff() && !record_.in_trial()) ||
+                            drops_writes);
   EmptyOtherReplicas(drops_writes);
+  NoteContentsOfTarget();
   volume_->Switch(record_.target(), record_.kept_for_good());
+  WarnOfMissingMigrations();
   if (record_.kind() == record_.IMPORT && !holds_) {
     record_.clear_source();  // The volume had no earlier data.
     quiet_since_ = context_.Now();

@@ -108,6 +108,8 @@ class Transfer {
   Done WriteTarget();
   Done AwaitOthers();
   Done StopUsers();
+  void NoteContentsOfTarget();
+  void WarnOfMissingMigrations();
   Done Switch();
   Done ReleaseUsers();
   Done VerifyUsers();

@@ -294,31 +294,23 @@ void Transfers::Begin(records::Transfer& record) {
                       client::kSupersededCode,
                       absl::NotFoundError("the volume was deleted meanwhile")));
   }
-  const records::BackupPlan& plan = plans_.Of(PlanOf(record));
-  const records::BackupSettings& known = plan.settings();
+  const records::BackupSettings& known = plans_.Of(PlanOf(record)).settings();
   if (record.scheduled()) *record.mutable_settings() = known;
   const auto& history =
       plans_.HistoryOf(PlanOf(record), BackupSeriesOf(record));
   // A trial restores its original's backups until it has made its own.
   if (record.kind() == record.RESTORE && trial_.has_original_name() &&
-      !backup::CheckWritable(trial_, known.repository()).ok())
+      !backup::CheckWritable(trial_, known.repository()).ok()) {
     record.mutable_owner()->set_cluster(trial_.original_name());
-  // A known repository that is missing, as on a share that is not mounted, is
-  // an error.
+    record.mutable_owner()->clear_copy();
+  }
+  if (is_trial()) record.set_in_trial(true);
   if (record.kind() == record.BACKUP) {
     const absl::Status writable =
         backup::CheckWritable(trial_, record.settings().repository());
     if (!writable.ok()) return Finish(record, writable);
     const bool is_known = record.settings().repository() == known.repository();
-    // An inherited schedule may have ended before its first backup.
-    const bool is_unused =
-        known.every_seconds() == 0 &&
-        std::ranges::none_of(plan.series(), [](const auto& each) {
-          return each.has_last_success() || !each.backups().empty();
-        });
-    record.set_creates_repository(
-        !is_known || is_unused ||
-        (plan.has_scope() && !history.has_last_success()));
+    record.set_creates_repository(plans_.MayCreateRepository(record));
     record.set_needs_neighbor(is_known &&
                               (record.scheduled() || record.single()));
     record.set_untimely(plans_.IsUntimely(record));

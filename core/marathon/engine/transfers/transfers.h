@@ -36,6 +36,7 @@ class Transfers {
   BackupPlans& plans() { return plans_; }
   // Empty unless the cluster is a trial.
   const backup::Trial& trial() const { return trial_; }
+  bool is_trial() const { return trial_.has_original_name(); }
   // Null unless the series has a transfer that is queued or runs.
   const records::Transfer* UnfinishedOf(const std::string& series) const;
   // The same, without the transfers that a new one of this kind would pass.

@@ -62,7 +62,13 @@ void SetResticVariables(const records::Transfer& transfer,
       task);
   SetPlainVariable("VOLUME_SERIES", BackupSeriesOf(transfer), task);
   SetPlainVariable("VOLUME_BACKUP", BackupIdOf(transfer), task);
-  SetPlainVariable("VOLUME_CLUSTER", transfer.owner().cluster(), task);
+  // The script ends a list of tags with this value, so it can carry another.
+  const records::BackupOwner& owner = transfer.owner();
+  SetPlainVariable(
+      "VOLUME_CLUSTER",
+      absl::StrCat(owner.cluster(),
+                   owner.copy().empty() ? "" : ",copy=", owner.copy()),
+      task);
   SetPlainVariable("VOLUME_HOST", kLockHostPrefix + task.agent_id().value(),
                    task);
   std::vector<std::string> secrets(settings.secret_variables().begin(),

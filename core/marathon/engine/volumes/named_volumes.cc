@@ -23,6 +23,7 @@ namespace {
 using CopyGoal = VolumeCopy::Goal;
 
 constexpr int kMaxUnansweredPolls = 2;
+constexpr size_t kMaxGaps = 8;
 
 // A new copy opens only after `created` is durable, so one that is given up
 // before that has no data.
@@ -109,6 +110,16 @@ bool NamedVolumes::IsQuiet(const std::string& name) const {
          copy->report->users == 0;
 }
 
+void NamedVolumes::NoteContents(const std::string& copy_id,
+                                std::optional<io::WallTime> time) {
+  VolumeCopy& copy = context_.state.volume_copies.at(copy_id);
+  if (time) {
+    copy.gaps = {{*time}};
+  } else if (const VolumeCopy* current = Current(copy.name)) {
+    copy.gaps = current->gaps;
+  }
+}
+
 void NamedVolumes::Switch(const std::string& copy_id,
                           bool former_has_later_writes) {
   const auto it = context_.state.volume_copies.find(copy_id);
@@ -124,6 +135,9 @@ void NamedVolumes::Switch(const std::string& copy_id,
     source->goal = CopyGoal::kSpare;
     source->revision = NewRevision(target.name);
     source->has_later_writes = former_has_later_writes;
+    if (source->gaps.size() >= kMaxGaps)
+      source->gaps.erase(source->gaps.begin());
+    source->gaps.push_back({context_.clock.WallNow()});
     if (!former_has_later_writes) {
       source->expires_at =
           context_.clock.WallNow() + context_.options.volume_retention;
@@ -135,6 +149,8 @@ void NamedVolumes::Switch(const std::string& copy_id,
   target.expires_at.reset();
   target.deleted_at.reset();
   target.has_later_writes = false;
+  for (VolumeCopy::Gap& gap : target.gaps)
+    gap.until = gap.until.value_or(context_.clock.WallNow());
   if (context_.state.unrecorded.searching)
     context_.state.unrecorded.chosen.insert(copy_id);
   Change(target);

@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -79,6 +80,10 @@ class NamedVolumes {
   // True if the agent has confirmed the hold, and the last user has ended.
   bool IsQuiet(const std::string& name) const;
 
+  // The spare copy has the data of a backup from `time`, or else that of the
+  // current copy. Call this just before Switch.
+  void NoteContents(const std::string& copy_id,
+                    std::optional<io::WallTime> time);
   // Makes a spare copy the current one, which takes over the hold. The former
   // one is kept for --volume_retention_seconds. Other ids are ignored.
   void Switch(const std::string& copy_id, bool former_has_later_writes = false);

@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <functional>
 #include <utility>
@@ -25,6 +26,7 @@ namespace follow = cli::follow;
 
 // The Git directory is then made anew, so that old commits do not pile up.
 constexpr int kCheckoutsPerClone = 10;
+constexpr size_t kMaxSubjectBytes = 200;
 
 constexpr char kSshSettings[] = R"(BatchMode yes
 IdentitiesOnly yes
@@ -86,6 +88,7 @@ class GitWorkspace final : public follow::Workspace {
                                   std::function<void(bool)> done) override {
     auto job = std::make_unique<DeployJob>(*this, ++current_job_);
     wanted_ = deployment;
+    subject_.clear();
     output_ = [this, id = current_job_, output](absl::string_view text) {
       if (id == current_job_ && !text.empty()) output(text);
     };
@@ -207,8 +210,11 @@ class GitWorkspace final : public follow::Workspace {
     Git({{"init", "--quiet", "--template="},
          {"config", "--", "remote.origin.url", wanted_.remote.url},
          fetch,
-         {"switch", "--quiet", "--force", "--detach", "--", wanted_.commit}},
-        "cannot fetch", [this](const auto&) {
+         {"switch", "--quiet", "--force", "--detach", "--", wanted_.commit},
+         {"log", "-1", "--format=%s"}},
+        "cannot fetch", [this](const std::string& subject) {
+          subject_ =
+              subject.substr(0, std::min(subject.find('\n'), kMaxSubjectBytes));
           pending_submodules_.clear();
           FetchSubmodulesOf(tree_);
         });
@@ -318,6 +324,7 @@ class GitWorkspace final : public follow::Workspace {
                         "QUORATE_SOURCE_ENV_FILE=" + checkout->env_file,
                         "QUORATE_SOURCE_VARIABLES=" + variables_file_,
                         "QUORATE_COMMIT=" + wanted_.commit,
+                        "QUORATE_SOURCE_SUBJECT=" + subject_,
                         "QUORATE_ORIGIN=" + (wanted_.commit.empty()
                                                  ? "a pasted file"
                                                  : wanted_.remote.url)},
@@ -360,6 +367,7 @@ class GitWorkspace final : public follow::Workspace {
   // These describe the latest call of Deploy.
   int64_t current_job_ = 0;
   Deployment wanted_;
+  std::string subject_;  // The first line of the commit's message.
   Output output_;
   std::function<void(bool)> done_;
   ToolCall git_;

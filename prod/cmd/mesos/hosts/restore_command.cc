@@ -2,6 +2,7 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <functional>
 #include <optional>
@@ -15,6 +16,7 @@
 #include "core/backup/cluster_backup.h"
 #include "core/backup/registry_backup.h"
 #include "core/backup/trial.h"
+#include "core/cli/restore/old_masters.h"
 #include "core/cli/restore/restored_parts.h"
 #include "core/cli/restore/trial_keys.h"
 #include "core/master/settings/stored.h"
@@ -24,11 +26,12 @@
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/backup_command.h"
 #include "prod/cmd/mesos/hosts/backup_repository.h"
+#include "prod/cmd/mesos/hosts/host_checks.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/cmd/mesos/hosts/join_commands.h"
-#include "prod/cmd/mesos/hosts/old_masters.h"
 #include "prod/cmd/mesos/hosts/units.h"
 #include "prod/containers/tools/files.h"
+#include "prod/environment.h"
 #include "prod/security/joined_host.h"
 
 namespace quorate::prod {
@@ -130,6 +133,11 @@ void WriteFileOfTrial(Session& session, OpenedBackup& opened,
 }
 
 void ShowPauses(Session& session, const OpenedBackup& opened) {
+  if (opened.kind != RestoreKind::kTrial) {
+    for (const std::string& line :
+         session.Check(cli::FollowerLines(opened.parts)))
+      session.Progress(line);
+  }
   const auto trial = registry::ReadRecord<backup::Trial>(opened.registry.state,
                                                          backup::kTrialKey);
   if (!trial) return;
@@ -137,9 +145,32 @@ void ShowPauses(Session& session, const OpenedBackup& opened) {
       "This cluster is a trial. What you start in it has the original's "
       "secrets, and can reach the same outside services and shared file "
       "systems.");
-  if (!trial->pauses().empty())
+  if (!trial->pauses().empty() || !trial->stopped().empty())
     session.Progress("What is paused, and how to start it:");
+  for (const auto& each : trial->stopped())
+    session.Progress("  " + each.text());
   for (const std::string& each : trial->pauses()) session.Progress("  " + each);
+}
+
+void RequireOldMastersOff(Session& session, const OpenedBackup& opened,
+                          const EnvironmentOptions& trust) {
+  cli::OldMasterSurvey::Options options{.kind = opened.kind};
+  // A stranger may have the old address now, so no login goes there unasked.
+  if (std::ranges::any_of(session.arguments(), [](const std::string& word) {
+        return word.starts_with("--credential");
+      }))
+    options.authorization = session.authorization();
+  for (const cli::InterfaceAddress& each : session.Check(LocalAddresses()))
+    options.own_addresses.insert(each.ip);
+  Environment environment(&session.loop(), trust);
+  std::optional<cli::OldMasterSurvey> survey;
+  const auto found =
+      session.Await<cli::OldMasterSurvey::Findings>([&](auto done) {
+        survey.emplace(environment.clock(), environment.network(),
+                       opened.registry, options, done);
+      });
+  for (const std::string& each : found.warnings) session.Note(each);
+  if (!found.refusal.ok()) session.Fail(found.refusal.message());
 }
 
 // The log appears whole or not at all, and belongs to the owner of `work_dir`.
@@ -176,9 +207,8 @@ void RestoreByHand(Session& session, OpenedBackup& opened,
     session.Note(
         "give the trial's programs their own --zk, --master and peers, and "
         "none of the original's");
-  } else {
-    RequireLastLeaderOff(session, opened.registry);
   }
+  RequireOldMastersOff(session, opened, {});
   const absl::Status written = WriteMastersLog(session, opened, work_dir);
   if (!written.ok()) session.Fail(written.message());
   std::vector<std::string> lines = {"restored the masters' registry to " +
@@ -287,7 +317,9 @@ hosts::SharedFiles KeysToRestore(Session& session, const OpenedBackup& opened,
   const std::string authority = absl::StrCat(kDownloadDirectory, "/ca.pem");
   RequireStep(session,
               WriteFileWithMode(authority, shared.authority.certificate, 0644));
-  RequireMasterHostsOff(session, opened.registry, authority);
+  RequireOldMastersOff(
+      session, opened,
+      {.tls = TlsOptions{.enabled = true, .ca_file = authority}});
   return shared;
 }
 

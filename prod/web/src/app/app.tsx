@@ -1,7 +1,7 @@
 /** Chooses the page, and reads what all pages share. */
 
 import { useEffect, useRef } from "preact/hooks";
-import { API } from "../chronos/api";
+import { API, Info as ChronosInfo } from "../chronos/api";
 import { Problems, ProblemReport, TrialNotice } from "../cluster/problems";
 import { follow } from "../lib/events";
 import * as format from "../lib/format";
@@ -51,10 +51,7 @@ function useIsAbsent({ data, error }: Loaded<unknown>): boolean {
 
 function usePrograms() {
   const marathon = useLive<Info>("v2/info", SHARED);
-  const chronos = useLive<{ cluster: string; subscribed: boolean; masterUrl?: string }>(
-    `${API}/info`,
-    SHARED,
-  );
+  const chronos = useLive<ChronosInfo>(`${API}/info`, SHARED);
   const summary = useLive<Summary>("ui/summary", { gap: 60_000 });
   const leader = marathon.data?.marathon_config.mesos_leader_ui_url;
   const absent = { master: false, marathon: useIsAbsent(marathon), chronos: useIsAbsent(chronos) };
@@ -66,6 +63,7 @@ function usePrograms() {
   const ownName = marathon.data?.name === "marathon" ? undefined : marathon.data?.name;
   return {
     absent,
+    trial: !!marathon.data?.trial || !!chronos.data?.trial,
     start: start[HOME],
     cluster: summary.data?.cluster ?? chronos.data?.cluster ?? ownName,
     masterUrl: webUrl(leader ?? chronos.data?.masterUrl),
@@ -103,7 +101,7 @@ function Elsewhere({ masterUrl }: { masterUrl?: string }) {
 }
 
 export function App() {
-  const { absent, start, cluster, masterUrl, errors, detached } = usePrograms();
+  const { absent, trial, start, cluster, masterUrl, errors, detached } = usePrograms();
   const problems = useLive<ProblemReport>("ui/problems", SHARED);
   useHostNames();
   const [first = start, ...rest] = useRoute().path;
@@ -130,7 +128,7 @@ export function App() {
   return (
     <Problems.Provider value={problems}>
       <Shell cluster={cluster} entries={entries} account={<Account />} advice={<OutageAdvice />}>
-        <TrialNotice />
+        <TrialNotice marked={trial || !!problems.data?.trial} />
         {detached[program] && (
           <Notice tone="warn" title={`${format.sentence(program)} is not connected to a master`}>
             <p>

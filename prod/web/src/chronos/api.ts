@@ -71,11 +71,12 @@ export interface Run {
   attempts: Attempt[];
 }
 
-interface Info {
+export interface Info {
   cluster: string;
   subscribed: boolean;
   frameworkId: string;
   masterUrl?: string;
+  trial?: boolean;
 }
 
 export const jobUrl = (name: string) => `${API}/job/${encodeURIComponent(name)}`;

@@ -74,9 +74,12 @@ function Sentence({ text }: { text: string }) {
 export function ProblemList({
   problems,
   most = MAX_ELSEWHERE,
+  showsLog,
 }: {
   problems: Problem[];
   most?: number;
+  /** The page has the log of a failed commit, to which its remedy would lead. */
+  showsLog?: boolean;
 }) {
   if (problems.length === 0) return null;
   const rank = ({ severity, cause }: Problem) =>
@@ -101,9 +104,11 @@ export function ProblemList({
               <p>
                 <Sentence text={problem.summary} />
               </p>
-              <p class="muted">
-                <Sentence text={problem.remedy} />
-              </p>
+              {!(showsLog && problem.kind === "source_failed") && (
+                <p class="muted">
+                  <Sentence text={problem.remedy} />
+                </p>
+              )}
             </li>
           );
         })}
@@ -153,8 +158,7 @@ export function ClusterHealth({ most, doubted }: { most?: number; doubted?: bool
 }
 
 /** Stands above every page, because a trial has the names and the data of its original. */
-export function TrialNotice() {
-  const marked = !!useContext(Problems).data?.trial;
+export function TrialNotice({ marked }: { marked: boolean }) {
   // A trial never stops being one, so the mark outlasts a failed request.
   useEffect(() => isTrial.set(isTrial.value || marked), [marked]);
   if (!useStore(isTrial)) return null;

@@ -58,6 +58,7 @@ export interface Summary extends Counts {
 export interface Info {
   name: string;
   frameworkId?: string;
+  trial?: boolean;
   marathon_config: { mesos_leader_ui_url?: string };
 }
 

@@ -2,7 +2,7 @@ import * as format from "../lib/format";
 import { hostName } from "../lib/hosts";
 import { useLive } from "../lib/live";
 import { host, text, time } from "../ui/columns";
-import { Empty, Notice, Page, Status, Tone } from "../ui/parts";
+import { Empty, Notice, Page, Status, Time, Tone } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
 import { links } from "./api";
 
@@ -180,6 +180,40 @@ export function VolumeUsage({ id }: { id: string }) {
   );
 }
 
+interface ClusterSchedule {
+  /** False for a cluster that was set up by hand. */
+  possible: boolean;
+  scheduled: boolean;
+  recent: boolean;
+  /** In seconds since 1970. */
+  lastSuccess?: number;
+}
+
+function ClusterBackup() {
+  const { data } = useLive<ClusterSchedule>("ui/backup-schedule", { every: 10_000, gap: 5000 });
+  if (!data?.possible) return null;
+  if (!data.scheduled) {
+    return (
+      <Notice tone="warn" title="The cluster itself has no scheduled backup">
+        <p>
+          A restore also needs its projects, secrets and keys. Run <code>mesos backup</code> with{" "}
+          <code>--every</code> on a master host.
+        </p>
+      </Notice>
+    );
+  }
+  const title = `The backup of the cluster itself is ${data.recent ? "up to date" : "overdue"}`;
+  return (
+    <Notice tone={data.recent ? "good" : "bad"} title={title}>
+      {!!data.lastSuccess && (
+        <p>
+          The latest was taken <Time at={data.lastSuccess} />.
+        </p>
+      )}
+    </Notice>
+  );
+}
+
 export function VolumesPage() {
   const { data, error } = useLive<{ volumes: Volume[] }>(
     "v2/quorate/volumes?usage=true&deleted=true",
@@ -187,6 +221,7 @@ export function VolumesPage() {
   );
   const work = useLive<{ transfers: Transfer[]; backups: Backups[] }>("v2/quorate/transfers", LIVE);
   const failed = data?.volumes.filter((one) => one.state === "failed").slice(0, MAX_NOTICES);
+  const kept = data?.volumes.filter((one) => !isCurrent(one)) ?? [];
   return (
     <Page title="Volumes and backups">
       {failed?.map((one) => (
@@ -198,18 +233,31 @@ export function VolumesPage() {
           <p>{one.reason}.</p>
         </Notice>
       ))}
+      <ClusterBackup />
       <LocalTable
         title="Volumes"
         columns={VOLUMES}
         sort="volume"
         maxRows={12}
-        loaded={{ data: data?.volumes, error }}
+        loaded={{ data: data?.volumes.filter(isCurrent), error }}
         empty={
           <Empty title="There are no volumes">
             The <code>volumes</code> of a Compose file appear here.
           </Empty>
         }
       />
+      {kept.length > 0 && (
+        <LocalTable
+          title="Kept copies"
+          titled
+          prefix="kept."
+          columns={VOLUMES}
+          sort="volume"
+          maxRows={6}
+          loaded={{ data: kept }}
+          empty={null}
+        />
+      )}
       <LocalTable
         title="Transfers"
         titled

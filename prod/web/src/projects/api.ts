@@ -21,6 +21,9 @@ export interface Project {
   instances: number;
   available: number;
   version?: number;
+  commit?: string;
+  /** The first line of the commit's message. */
+  subject?: string;
   changed: string;
   serviceCount: number;
   /** A large project has only some, beginning with those that lack instances. */
@@ -67,6 +70,10 @@ export function useProjects(
 
 /** The last part of an ID or of an image's name, without a digest. */
 export const baseName = (id: string) => id.slice(id.lastIndexOf("/") + 1).replace(/@sha256:.*/, "");
+
+/** A built image has the name of its service, which would say nothing beside that service. */
+export const imageName = (image: string) =>
+  image.startsWith("built.internal/") ? "built" : baseName(image);
 
 export function stateOf({ status, available, instances, deploymentId, verdict }: Service): {
   state: string;

@@ -20,6 +20,7 @@ import { Empty, Notice, Page, Status, Tabs, When } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
 import {
   baseName,
+  imageName,
   Project,
   Service,
   stateOf,
@@ -108,7 +109,7 @@ function Services({ project: { id, services, serviceCount } }: { project: Projec
       key: "image",
       title: "Image",
       minor: true,
-      cell: ({ image }) => <code title={image}>{baseName(image ?? "–")}</code>,
+      cell: ({ image }) => <code title={image}>{imageName(image ?? "–")}</code>,
     },
     ...(services.some(noteOf) ? [{ ...text("Notes", noteOf, true), prose: true }] : []),
     {
@@ -161,14 +162,15 @@ function Body({ project, source }: { project: Project; source?: Source }) {
   const [tab, setTab] = useParam("tab", "overview");
   const { id } = project;
   const jobs = project.services.flatMap(({ job }) => job ?? []);
+  const isAtRest = source?.state === "deployed" && !source.waitingCommit;
   const views = new Map([
     [
       "overview",
       <>
-        {source && source.state !== "deployed" && <SourceCard source={source} />}
+        {source && !isAtRest && <SourceCard source={source} />}
         <ProjectMap project={project} />
         <Services project={project} />
-        {source?.state === "deployed" && <SourceCard source={source} />}
+        {isAtRest && <SourceCard source={source} />}
       </>,
     ],
     ["logs", <Logs kind="group" id={id} jobs={jobs} />],
@@ -181,7 +183,7 @@ function Body({ project, source }: { project: Project; source?: Source }) {
   const tabs = [...views.keys()].map((value) => ({ value, label: format.sentence(value) }));
   return (
     <>
-      <ProblemList problems={useProblemsOf(subjectsOf(project))} />
+      <ProblemList problems={useProblemsOf(subjectsOf(project))} showsLog={tab === "overview"} />
       <div class="line">
         <Tabs label="View" tabs={tabs} value={tab} onChange={setTab} />
         <span class="actions muted">

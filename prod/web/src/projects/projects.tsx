@@ -12,6 +12,7 @@ import { Icon } from "../ui/icons";
 import { Card, Empty, Page, Search, Status, Time, When } from "../ui/parts";
 import {
   baseName,
+  imageName,
   Project,
   routesOf,
   stateOf,
@@ -24,7 +25,7 @@ import { Source } from "./source";
 const PAGE_SIZE = 24;
 
 function Tile({ project }: { project: Project }) {
-  const { id, kind, services, serviceCount, version } = project;
+  const { id, kind, services, serviceCount, version, commit, subject } = project;
   const problems = useProblemsOf(subjectsOf(project));
   const routes = services.flatMap(routesOf);
   const route = routes.find(({ url }) => url) ?? routes[0];
@@ -48,7 +49,7 @@ function Tile({ project }: { project: Project }) {
               <span class="dot" role="img" aria-label={state} title={state} />
               <a href={links.app(service.id)}>{baseName(service.id)}</a>
               <code class="muted" title={service.image}>
-                {baseName(service.image ?? "")}
+                {imageName(service.image ?? "")}
               </code>
               <span class="count">
                 {service.instances > 0 ? `${service.available}/${service.instances}` : state}
@@ -74,6 +75,7 @@ function Tile({ project }: { project: Project }) {
           </span>
         )}
         <span class="actions">
+          {commit && <code title={subject}>{commit.slice(0, 7)}</code>}{" "}
           {version && `Version ${version} ·`} <Time at={project.changed} />
         </span>
       </footer>

@@ -28,6 +28,10 @@ export interface Source {
   /** A newer commit that has not begun. */
   waitingCommit?: string;
   paused?: boolean;
+  /** The cluster was restored, so a waiting commit needs a user's request. */
+  restored?: boolean;
+  /** Set while a failed build is repeated. */
+  attempt?: number;
   error?: string;
   log?: string;
   fetchError?: string;
@@ -107,6 +111,9 @@ export function SourceCard({ source }: { source: Source }) {
               {hold ? "Deploy" : "Try again"}
             </Button>
           )}
+          {source.restored && source.waitingCommit && state !== "failed" && (
+            <Button onClick={deploy}>Deploy the waiting commit</Button>
+          )}
           <Button onClick={() => askToForget(source)}>
             {repository && !hold ? "Stop following" : "Discard"}
           </Button>
@@ -125,6 +132,7 @@ export function SourceCard({ source }: { source: Source }) {
             ["Commit", commit && <code>{commit.slice(0, 12)}</code>],
             ["Running commit", runningCommit !== commit && runningCommit?.slice(0, 12)],
             ["Waiting commit", source.waitingCommit?.slice(0, 12)],
+            ["Attempt", source.attempt && String(source.attempt)],
             ["Commits", source.paused && "are held until the project starts"],
             ["Held at canaries", source.heldServices?.join(", ")],
             ["Webhook", !hold && hookUrl && <code>{hookUrl}</code>],

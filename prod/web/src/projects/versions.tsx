@@ -19,6 +19,7 @@ interface Version {
   definitions: (Definition & { id: string })[];
   user?: string;
   commit?: string;
+  subject?: string;
   /** Before variables were replaced. A version from before 3.3 has none. */
   files?: { path: string; content: string }[];
   /** Whether a service was edited or rolled back alone since those files were deployed. */
@@ -116,8 +117,9 @@ function Changes({ history, chosen }: { history: History; chosen: Version }) {
       <Facts
         items={[
           ["Deployed", format.date(chosen.time)],
-          ["By", chosen.user],
+          ["By", chosen.user?.startsWith("follower/") ? "the Git follower" : chosen.user],
           ["Commit", chosen.commit && <code>{chosen.commit.slice(0, 12)}</code>],
+          ["Subject", chosen.subject],
           ["Note", chosen.differsFromFiles && EDITED],
         ]}
       />
@@ -184,7 +186,7 @@ export function ProjectVersions({ id }: { id: string }) {
     <div class="versions">
       <Card>
         <div role="group" aria-label="Version">
-          {history.versions.map(({ version, time, interrupted }) => (
+          {history.versions.map(({ version, time, interrupted, commit, subject }) => (
             <button
               key={version}
               aria-pressed={version === chosen.version}
@@ -192,6 +194,7 @@ export function ProjectVersions({ id }: { id: string }) {
             >
               <span>
                 <strong>Version {version}</strong>{" "}
+                {commit && <code title={subject}>{commit.slice(0, 7)}</code>}{" "}
                 <span class="muted">
                   <Time at={time} />
                 </span>

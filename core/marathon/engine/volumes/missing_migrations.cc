@@ -1,0 +1,79 @@
+#include "core/marathon/engine/volumes/missing_migrations.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/one_off.h"
+#include "core/problems/remedies.h"
+
+namespace quorate::marathon {
+namespace {
+
+// After a rollback, the time of the earlier configuration stands for its run.
+io::WallTime TimeOfMigration(const Workload& migration) {
+  const Version config = migration.active->last_config_change_at;
+  return config == migration.completed_config
+             ? migration.completed_at.value_or(config)
+             : config;
+}
+
+bool LacksWritesAt(const VolumeCopy& copy, io::WallTime time) {
+  return std::ranges::any_of(copy.gaps, [&](const VolumeCopy::Gap& gap) {
+    return gap.from < time && time <= gap.until;
+  });
+}
+
+bool MayMigrate(const Catalog& catalog, const RunSpec& migration,
+                const std::string& volume) {
+  std::vector<RunSpecPtr> near = {catalog.FindSpec(migration.id)};
+  if (const std::string group(ParentId(migration.id)); group != kRootId)
+    near = catalog.SpecsBelow(group);
+  for (const std::string& id : migration.dependencies)
+    near.push_back(catalog.FindSpec(id));
+  return std::ranges::any_of(near, [&](const RunSpecPtr& each) {
+    return each && UsesVolume(*each, volume);
+  });
+}
+
+}  // namespace
+
+std::string MissingMigration::Summary() const {
+  return absl::StrCat("the restored data of ", absl::StrJoin(volumes, ", "),
+                      " is older than the last run of ", id);
+}
+
+std::string MissingMigration::Remedy() const {
+  return absl::StrCat("repeat that migration with ",
+                      problems::Advice(problems::Remedy::kRerunOneShot, id),
+                      ", or roll back to the version of the data");
+}
+
+std::vector<MissingMigration> MissingMigrations(const State& state) {
+  std::vector<const VolumeCopy*> restored;
+  for (const auto& [id, copy] : state.volume_copies) {
+    if (copy.goal == VolumeCopy::Goal::kCurrent && !copy.gaps.empty())
+      restored.push_back(&copy);
+  }
+  std::vector<MissingMigration> all;
+  if (restored.empty()) return all;
+  for (const auto& [id, workload] : state.workloads) {
+    if (!workload.HasCompleted() || !RunsOnce(*workload.active) ||
+        IsScheduled(*workload.active) || IsOneOff(*workload.active))
+      continue;
+    MissingMigration missing{id};
+    for (const VolumeCopy* copy : restored) {
+      if (LacksWritesAt(*copy, TimeOfMigration(workload)) &&
+          MayMigrate(state.catalog, *workload.active, copy->name))
+        missing.volumes.insert(copy->name);
+    }
+    if (!missing.volumes.empty()) all.push_back(std::move(missing));
+  }
+  return all;
+}
+
+}  // namespace quorate::marathon
