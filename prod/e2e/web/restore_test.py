@@ -77,11 +77,15 @@ class RestoreTest(fixture.WalkTest):
         self.assertIn("waits for 'mesos follow PROJECT --now'", run(
             self.copy,
             f"time mesos restore --agents=lost {FROM} --password-file=key"))
-        eventually(lambda: self.assertLessEqual(
-            {"second_copy cluster", "source_waits app:/shop/source.follower"},
-            set(problems(self.copy))), 90)
-        self.assertNotRegex(run(self.copy, "mesos status || true"),
-                            "start (it|the (host|agent))")
+        reports = []
+
+        def reports_both():
+            reports.append(run(self.copy, "mesos status || true"))
+            self.assertIn("another load balancer answers", reports[-1])
+            self.assertIn("'mesos follow shop --now'", reports[-1])
+
+        eventually(reports_both, 90)
+        self.assertNotRegex("".join(reports), "start (it|the (host|agent))")
         run(self.copy, "mesos volume restore --lost")
         self.assertEqual(self.migrations(), ["1"])
 

@@ -77,6 +77,23 @@ void CheckSecret(Model& m, const Instance& instance, const std::string& text,
 }
 
 // Checks what a container is given at its first start.
+// The project's migration, which depends on `db`, has just started.
+void CheckDataOfMigration(Model& m, const Project& project) {
+  const auto& lost = m.stack.faults.lasting();
+  const auto db = project.state.find("db");
+  if (!lost || lost->way != Faults::Lasting::kPowerOff ||
+      db == project.state.end() || db->second.replicas == 0 ||
+      project.IsDefective(db->second) || project.open_commands > 1 ||
+      !m.programs.Live(project.IdOf("db")).empty())
+    return;
+  const auto volume = m.data.volumes.find(project.IdOf("db-rows"));
+  m.checks.WhenCalm(
+      "a migration waits while its database lacks its volume", m.now() - 1min,
+      project.ReleaseOf(db->second).storage != Storage::kOneVolume ||
+          volume == m.data.volumes.end() ||
+          volume->second.writer->host != lost->node);
+}
+
 void CheckInputs(Model& m, const Instance& instance, const Release& release) {
   const auto& history = m.stack.instances.history();
   if (std::ranges::count_if(history, [&](const Instance& each) {
@@ -103,6 +120,8 @@ void CheckInputs(Model& m, const Instance& instance, const Release& release) {
     m.checks.Always("a process meets its constraints",
                     instance.host->ip() != release.avoided_host,
                     instance.ToString());
+  if (NameOf(instance.app) == kMigration && !release.needs_db.empty())
+    CheckDataOfMigration(m, m.ProjectOf(instance.app));
   if (release.migration == 0) return;
   const auto suffices = [&](const Instance& each) {
     return each.app == m.ProjectOf(instance.app).IdOf(kMigration) &&

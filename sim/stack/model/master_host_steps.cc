@@ -88,18 +88,22 @@ void StartOriginalsBalancer(Model& m) {
   m.other_balancer->Start();
 }
 
-// The audit then requires that the problem has ended.
 void AwaitReportOfOriginal(Model& m) {
+  const auto deviation = [&](bool is_expected) {
+    const std::string all =
+        json::ToText(m.AskMaster("/ui/problems?fresh=true"));
+    return absl::StrContains(all, "second_copy:cluster:floating") == is_expected
+               ? ""
+               : all;
+  };
+  constexpr char kPromise[] =
+      "another copy at the floating address is a problem while it runs";
   Recover(m);
-  m.checks.Await(
-      "another copy at the floating address is a problem", 2min, [&] {
-        const std::string all =
-            json::ToText(m.AskMaster("/ui/problems?fresh=true"));
-        return absl::StrContains(all, "second_copy:cluster:floating") ? ""
-                                                                      : all;
-      });
+  m.checks.Await(kPromise, 2min, [&] { return deviation(true); });
   m.other_balancer->Stop();
-  m.stack.world.RunFor(20s);
+  m.checks.Await(kPromise, 2min, [&] { return deviation(false); });
+  // The simulated load balancers cannot hold an address.
+  m.Run("balancer --floating-address=none");
 }
 
 // The frameworks, and perhaps the masters, lose all their disks. They return to
@@ -118,7 +122,8 @@ bool RestoreCluster(Model& m) {
   const Facts facts = FactsOfAll(m);
   const auto commits = m.followed.releases;
   const bool is_deployed = !commits.empty() && !m.followed.unsettled_since;
-  const bool meets_original = !m.stack.faults.active() &&
+  const bool meets_original = !m.stack.faults.active() && m.checks.is_calm() &&
+                              !m.stack.faults.lasting() &&
                               m.HasVariant("floating address", 30) &&
                               SetFloatingAddress(m);
   const auto parts = ReadBackup(m, cli::RestoreKind::kAgentsAlive);
