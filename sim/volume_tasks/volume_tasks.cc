@@ -225,8 +225,14 @@ class VolumeProgram final : public Program {
   }
   template <bool kFrozen>
   absl::Status SetFrozen() {
+    if (kFrozen)
+      Say("began ", environment_.clock().WallNow().time_since_epoch() /
+                        std::chrono::microseconds(1));
     for (const std::string& id : Words("FREEZERS")) {
-      if (!kFrozen && !host_.containers().IsFrozen(id))
+      // A user may end at any time.
+      if (!kFrozen && !host_.containers().IsFrozen(id) &&
+          std::ranges::count(host_.containers().Running(), id,
+                             &io::ContainerInfo::id) > 0)
         return absl::AbortedError("the pause was ended early");
       host_.containers().SetFrozen(id, kFrozen);
     }

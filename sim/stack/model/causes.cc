@@ -36,9 +36,7 @@ constexpr struct {
     {client::kNoImageCode, kNoRegistry | kFault},
     {client::kNotRunningCode, kNotAllRun},
     {client::kInstanceFailedCode, kDefect | kNoSecret | kNoRegistry | kFault},
-    // A process that starts or ends cuts the pause of a backup short.
-    {client::kCopyFailedCode,
-     kNoRepository | kNeedsLost | kFault | kDefect | kDeploying},
+    {client::kCopyFailedCode, kNoRepository | kNeedsLost | kFault},
     {client::kUnfinishedCode, kBlocking & ~kNotRunning},
     {client::kRepeatedCode, kServerFault},
     // These are from Marathon's admission.

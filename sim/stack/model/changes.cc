@@ -12,17 +12,24 @@
 namespace quorate::sim::stack::model {
 namespace {
 
-// If a deployment supersedes a deletion and then fails, a service returns to
-// the instances that it still had. After a failed upgrade, those may be older
-// than its definition.
-void AllowSurvivors(Model& m, Project& project) {
+// A deployment that brings back a service while it is being deleted, and then
+// fails, returns to what still ran. If the service's last upgrade had failed
+// halfway, that is the release before it.
+void AllowReturnBeforeFailedUpgrade(Model& m, Project& project,
+                                    const Effect& effect) {
   for (const std::string& name : project.halfway) {
-    const auto has_it = [&](const State& each) { return each.contains(name); };
-    if (!has_it(project.state) || std::ranges::all_of(project.possible, has_it))
+    const auto brings_it_back = [&](State each) {
+      if (each.contains(name)) return false;
+      effect(each);
+      return each.contains(name);
+    };
+    if (!project.state.contains(name) ||
+        std::ranges::none_of(project.possible, brings_it_back))
       continue;
     for (const Instance* each : m.programs.Live(project.IdOf(name))) {
       State state = project.state;
-      if (project.ReleaseOf(state.at(name)).container == each->revision)
+      if (project.ReleaseOf(state.at(name)).container == each->revision ||
+          !project.releases.at(each->revision).may_have_worked)
         continue;
       state.at(name).release = each->revision;
       project.possible.insert(std::move(state));
@@ -58,7 +65,7 @@ void CheckConsent(Model& m, const Project& project, State before,
 Facts Permit(Model& m, Project& project, const Change& change,
              const Effect& effect) {
   const bool was_known = project.open_commands == 0;
-  AllowSurvivors(m, project);
+  AllowReturnBeforeFailedUpgrade(m, project, effect);
   project.Allow(effect);
   Facts facts =
       (FactsOf(m, project) & ~If(was_known, kDeploying)) | change.facts;

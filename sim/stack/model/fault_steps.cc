@@ -250,6 +250,17 @@ bool RefuseAlerts(Model& m) {
   return true;
 }
 
+// It includes the one that `process` is about to have.
+int FailuresInARow(Model& m, const Instance& process) {
+  int failures = 0;
+  for (const Instance& each : m.stack.instances.history()) {
+    if (each.spec.id != process.spec.id) continue;
+    if (each.ended.value_or(m.now()) - each.started >= 10min) failures = 0;
+    ++failures;
+  }
+  return failures;
+}
+
 }  // namespace
 
 void StallMarathons(Model& m, io::Duration time) {
@@ -273,15 +284,21 @@ bool CrashAnyProcess(Model& m, bool is_agent_sound) {
   const io::Instant began = m.now();
   m.Note(process->ToString() + " crashes");
   m.traffic.Disturb(process->app);
-  const bool may_lack_restarts =
+  const bool is_final =
       project.releases.at(process->revision).restart == "on-failure:3" &&
-      std::ranges::count(m.stack.instances.history(), process->spec.id,
-                         [](const Instance& each) { return each.spec.id; }) > 3;
-  if (!was_steady || began < process->started + 10s || may_lack_restarts)
+      FailuresInARow(m, *process) > 3;
+  if (!was_steady || began < process->started + 10s)
     project.ailing.insert(name);
+  const bool is_predicted = !project.ailing.contains(name) && !project.is_group;
+  if (is_final) project.ailing.insert(name);
   Kiosk::Crash(*process);
-  if (project.ailing.contains(name) || project.is_group) return true;
+  if (!is_predicted) return true;
   Kiosk kiosk(m.stack);
+  if (is_final) {
+    m.checks.Always("on-failure:3 ends at the fourth failure in a row",
+                    !kiosk.ComesBack(*process, 5s), process->ToString());
+    return true;
+  }
   // The pause of a backup holds a restart up.
   const bool is_back = kiosk.ComesBack(*process, m.has_transfers ? 45s : 5s);
   if (is_agent_sound || m.checks.IsCalmSince(began))

@@ -74,7 +74,11 @@ std::string CompareStatus(Model& m) {
   const Product& product = m.stack.product;
   // ZooKeeper lists only the schedulers that run, and no count is declared.
   const auto is_missed = [&](const Node* each) {
-    return m.stack.faults.IsLost(*each) &&
+    // A restored Marathon misses only those that have reported to it.
+    const bool is_forgotten =
+        m.awaits_volume_lists && (each->name().starts_with("haproxy") ||
+                                  each->name().starts_with("dns"));
+    return m.stack.faults.IsLost(*each) && !is_forgotten &&
            !(product.has_zookeeper() && (each->name().starts_with("marathon") ||
                                          each->name().starts_with("chronos")));
   };

@@ -353,11 +353,9 @@ Transfer::Done Transfer::TakeSnapshot() {
     if (task_->plan().repetition + 1 < kMaxPauses)
       return Then({steps_[step_ - 1], steps_[step_]});
     return client::Because(
-        client::kCopyFailedCode,
+        client::kNotRunningCode,
         absl::AbortedError("a user of the volume started or ended during each "
-                           "pause; try again, "
-                           "or add "
-                           "--stop"));
+                           "pause; try again, or add --stop"));
   }
   if (!done.ok()) return DoWithoutSnapshot(done.status());
   if (double micros = 0;
