@@ -130,9 +130,16 @@ SCENARIO(Commits, NeedTheSubmodulesThatAnEarlierFollowerHasFetched) {
 
 SCENARIO(Commits, AreRetriedReplacedAndCancelledDuringTheirBuilds) {
   FollowedBlog s(world);
-  s.Push({.compose = GitServer::ComposeOf(2), .failing_builds = 1}, "failed");
+  s.Push({GitServer::ComposeOf(2), 4s, /*failing_builds=*/1}, "failed");
+  s.Await("this is attempt 2");
   world.RunFor(1min);
-  s.Expect(s.Run("follow blog"), "deployed, commit c2");
+  const std::string output = s.Run("follow blog");
+  s.Expect(output, "deployed, commit c2");
+  // The change of the image has two short digests, and no label repeats them.
+  const size_t old_image = output.find("/blog/web@sha256:");
+  s.Expect(output.substr(old_image + sizeof("/blog/web@sha256:") - 1 + 12, 4),
+           "\" ->");
+  EXPECT_NOW(!absl::StrContains(output, "QUORATE_IMAGE"));
   s.Push({GitServer::ComposeOf(3), 500min}, "deploying");
   s.Await("the build has begun");
   s.git.commits.push_back({GitServer::ComposeOf(4)});

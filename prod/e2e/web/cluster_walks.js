@@ -354,8 +354,26 @@ export const clusterWalks = {
   async waitingCommit() {
     await visit("projects/shop");
     await see("may have been rolled back since");
+    const link = main.getByRole("link", { name: "/shop/source.follower" });
+    assert.match(await link.getAttribute("href"), /projects\/shop$/);
     await main.getByRole("button", { name: "Deploy the waiting commit" }).waitFor();
     await shoot("waiting commit");
+
+    // This project neither builds nor fails, so only these answers say so.
+    const problem = { id: "1", kind: "source_failed", subject: "app:/shop/source.follower" };
+    const problems = [{ ...problem, summary: "the build has failed", remedy: "read the log" }];
+    await page.route("**/ui/problems*", (route) =>
+      route.fulfill({ json: { problems, unknown: [] } }),
+    );
+    await page.route(/projects\/shop\?view=summary/, async (route) => {
+      const json = await (await route.fetch()).json();
+      for (const each of json.rows[0].services) each.image = "built.internal/shop/web@sha256:0";
+      await route.fulfill({ json });
+    });
+    await see("the build has failed");
+    await see("built", row(/^web/));
+    assert.equal(await main.getByText("read the log").count(), 0);
+    await page.unrouteAll({ behavior: "wait" });
   },
 
   async restoredData() {

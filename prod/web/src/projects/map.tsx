@@ -9,7 +9,7 @@ import { appsOf, isCurrent, useVolumes, Volume } from "../marathon/volumes_page"
 import { Arrows, Edge, useLayout } from "../ui/graph";
 import { Icon, IconName } from "../ui/icons";
 import { Tone } from "../ui/parts";
-import { baseName, Project, routesOf, Service, stateOf } from "./api";
+import { baseName, imageName, Project, routesOf, Service, stateOf } from "./api";
 
 interface Node {
   icon: IconName;
@@ -52,7 +52,7 @@ function graphOf(services: Service[], volumes: Volume[]) {
   const edges: Edge[] = [];
   for (const service of services) {
     const { id, image, dependencies = [] } = service;
-    const detail = image ? baseName(image) : service.kind === "pod" ? "Pod" : "Command";
+    const detail = image ? imageName(image) : service.kind === "pod" ? "Pod" : "Command";
     nodes.set(id, {
       icon: "apps",
       title: baseName(id),
