@@ -9,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/backup/cluster_backup.h"
+#include "core/problems/second_copy.h"
 #include "core/store/backup_file.h"
 #include "io/status_macros.h"
 
@@ -222,7 +223,8 @@ absl::Status ClusterRepository::ReadBack(const std::string& cluster,
       continue;
     rivals_ = RivalsOf(each);
     if (has_rival())
-      note_(absl::StrCat("warning: ", kSecondCopy, "; ", kSecondCopyRemedy));
+      note_(absl::StrCat("warning: ", problems::kSecondCopy, "; ",
+                         problems::kSecondCopyRemedy));
     return restic_.Read(each.id).status();
   }
   return absl::DataLossError("the repository lacks the last backup");

@@ -72,14 +72,6 @@ struct Rivals {
   bool one_may_run = false;
 };
 
-// The summary and the remedy for Rivals::one_runs.
-inline constexpr char kSecondCopy[] =
-    "another copy of this cluster writes to the same repository, so no backup "
-    "is removed";
-inline constexpr char kSecondCopyRemedy[] =
-    "find the hosts of a mistaken restore or of the original, and switch one "
-    "copy off; this ends three backups later";
-
 // The warning for a location that has backups which are not `is_own`.
 inline constexpr char kSharedLocation[] =
     "this location also has backups that this cluster has not made, and leaves "

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/backup/retention.h"
 #include "core/problems/remedies.h"
+#include "core/problems/second_copy.h"
 
 namespace quorate::problems {
 namespace {
@@ -198,9 +198,8 @@ std::vector<Problem> ProblemsOfBackups(const client::VolumeBackups& backups) {
   }
   if (backups.has_rival) {
     add("second_copy",
-        absl::StrCat("the backups of ", backups.volume, ": ",
-                     backup::kSecondCopy),
-        backup::kSecondCopyRemedy);
+        absl::StrCat("the backups of ", backups.volume, ": ", kSecondCopy),
+        kSecondCopyRemedy);
     found.back().severity = Severity::kCritical;
   }
   if (backups.overdue || !backups.last_error.empty()) {

@@ -11,13 +11,13 @@
 #include "absl/time/time.h"
 #include "core/auth/security.h"
 #include "core/backup/cluster_backup.h"
-#include "core/backup/retention.h"
 #include "core/backup/schedule.h"
 #include "core/backup/trial.h"
 #include "core/json/value.h"
 #include "core/json/writer.h"
 #include "core/master/auth/protected_changes.h"
 #include "core/master/hosts/host_records.h"
+#include "core/problems/second_copy.h"
 #include "core/registry/records.h"
 
 namespace quorate::master {
@@ -203,8 +203,8 @@ void AddOverdueBackups(Context& context, ProblemList& out) {
     out.push_back({.kind = "second_copy",
                    .subject = "cluster",
                    .severity = problems::Severity::kCritical,
-                   .summary = backup::kSecondCopy,
-                   .remedy = backup::kSecondCopyRemedy});
+                   .summary = problems::kSecondCopy,
+                   .remedy = problems::kSecondCopyRemedy});
   }
   for (const auto& [name, schedule] : SchedulesOfHosts(state)) {
     if (IsRecentBackup(context, schedule) && HasBackupSchedule(state)) continue;

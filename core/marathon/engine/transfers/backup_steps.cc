@@ -18,6 +18,7 @@
 #include "core/marathon/engine/transfers/backup_plans.h"
 #include "core/marathon/engine/transfers/transfer.h"
 #include "core/marathon/engine/volumes/replicas.h"
+#include "core/problems/second_copy.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {
@@ -454,7 +455,7 @@ Transfer::Done Transfer::Seal() {
   record_.set_found_rival(rivals.one_runs);
   if (rivals.one_runs) {
     record_.add_warnings(
-        absl::StrCat(backup::kSecondCopy, "; ", backup::kSecondCopyRemedy));
+        absl::StrCat(problems::kSecondCopy, "; ", problems::kSecondCopyRemedy));
   } else if (foreign.size() > rivals.backups.size()) {
     record_.add_warnings(backup::kSharedLocation);
   }
