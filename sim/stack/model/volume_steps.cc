@@ -66,7 +66,7 @@ void CheckNamedMigration(Model& m, const Volume& volume, const Backup& backup) {
           project.ReleaseOf(project.state.at(kMigration)).container)
     return;
   const bool is_named = absl::StrContains(
-      m.last_output, "'mesos restart " + project.IdOf(kMigration));
+      m.last_output, "last run of " + project.IdOf(kMigration));
   if (last->started > backup.ended)
     m.checks.WhenCalm("a restore names a migration that its data lacks",
                       last->started, is_named, m.last_output);

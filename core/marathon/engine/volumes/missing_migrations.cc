@@ -48,6 +48,7 @@ std::string MissingMigration::Summary() const {
 }
 
 std::string MissingMigration::Remedy() const {
+  if (is_locked) return "repeat that migration after its running deployment";
   return absl::StrCat("repeat that migration with ",
                       problems::Advice(problems::Remedy::kRerunOneShot, id),
                       ", or roll back to the version of the data");
@@ -65,7 +66,7 @@ std::vector<MissingMigration> MissingMigrations(const State& state) {
     if (!workload.HasCompleted() || !RunsOnce(*workload.active) ||
         IsScheduled(*workload.active) || IsOneOff(*workload.active))
       continue;
-    MissingMigration missing{id};
+    MissingMigration missing{id, !workload.deployment_id.empty()};
     for (const VolumeCopy* copy : restored) {
       if (LacksWritesAt(*copy, TimeOfMigration(workload)) &&
           MayMigrate(state.catalog, *workload.active, copy->name))

@@ -18,7 +18,8 @@ struct MissingMigration {
   std::string Remedy() const;
 
   std::string id;
-  std::set<std::string> volumes;
+  bool is_locked = false;  // A deployment would refuse its restart.
+  std::set<std::string> volumes = {};
 };
 
 // Any one-shot app counts as a migration of all volumes of its group, and of
