@@ -187,10 +187,11 @@ SCENARIO(Members, OneThatLostItsElectionVotesAgain) {
   EXPECT_SOON(log.Converged(), 30s);
   log.Elect(0);
   EXPECT_SOON(Leader(log) == 0, 30s);
+  world.RunFor(5s);
   // A member that has missed the election learns its ballot from a write.
   EXPECT_NOW(Acknowledges(world, log, 10s));
-  world.RunFor(5s);
   const log::LogStatus before = log.status(0);
+  EXPECT_SOON(log.status(2).promised_round == before.promised_round, 10s);
   log.Cut(2, 0);
   log.Cut(2, 1);
   log.Elect(2);
