@@ -281,10 +281,14 @@ class SharedLocationTest(unittest.TestCase):
         self.assertIn("of-host1", self.shell("mesos exec shop/db ls /data"))
         for each in self.SCHEDULES:
             self.shell(each)
-        self.assertEqual(self.snapshots() & {lost, new}, {new})
-        self.assertEqual(self.snapshots("shop_rows") & {rows, empty}, {empty})
         self.assertFalse(file.exists())
         self.assertEqual(len(list(self.shared.glob("*.backup"))), 2)
+        # The original may still run, so only the third backup removes its own.
+        self.assertEqual(self.snapshots() & {lost, new}, {lost, new})
+        for each in [*self.SCHEDULES, *self.SCHEDULES]:
+            self.shell(each)
+        self.assertEqual(self.snapshots() & {lost, new}, {new})
+        self.assertEqual(self.snapshots("shop_rows") & {rows, empty}, {empty})
 
 
 if __name__ == "__main__":
