@@ -155,7 +155,7 @@ void ShowPauses(Session& session, const OpenedBackup& opened) {
 void RequireOldMastersOff(Session& session, const OpenedBackup& opened,
                           const EnvironmentOptions& trust) {
   cli::OldMasterSurvey::Options options{.kind = opened.kind};
-  // A stranger may have the old address now, so no login goes there unasked.
+  // Another server may have the old address, so only --credential is sent.
   if (std::ranges::any_of(session.arguments(), [](const std::string& word) {
         return word.starts_with("--credential");
       }))
