@@ -34,6 +34,7 @@ MASTERS = 3
 # machine, and then spends its time connecting again.
 AGENTS_PER_PROCESS = 1000
 PATIENCE_SECONDS = 240
+LOST_LEADERSHIP = 3  # The exit status of a master.
 
 
 def now() -> float:
@@ -173,7 +174,7 @@ class LargeCluster:
                 *self._master_flags]
             self.masters.append(
                 Master(command, port, self.directory / ("%d.log" % port)))
-        self.leader = self._await_write()
+        self._await_election()
         self.idle_bytes = self.leader.resident_bytes()
         for first in range(0, self.agents, AGENTS_PER_PROCESS):
             count = min(AGENTS_PER_PROCESS, self.agents - first)
@@ -224,11 +225,24 @@ class LargeCluster:
                    lambda: old.metrics().get("log/voting"), PATIENCE_SECONDS)
         return failover
 
+    def _await_election(self) -> None:
+        """On a slow disk, the first leader may be replaced, and then exits."""
+        def all_vote() -> bool:
+            self.leader = self._await_write()
+            return all(master.metrics().get("log/voting")
+                       for master in self.masters) and self.leader.write()
+        await_true("all masters vote", all_vote, PATIENCE_SECONDS)
+
     def _await_write(self, dead: Master | None = None) -> Master:
-        """The first master that acknowledges a write to the registry."""
+        """The first master that acknowledges a write to the registry.
+
+        Like systemd, it restarts a master that has lost its leadership.
+        """
         deadline = now() + PATIENCE_SECONDS
         while now() < deadline:
             for master in self.masters:
+                if master.process.poll() == LOST_LEADERSHIP:
+                    master.start()
                 if master is not dead and master.write():
                     return master
             time.sleep(0.005)
