@@ -361,7 +361,8 @@ export const clusterWalks = {
 
     // This project neither builds nor fails, so only these answers say so.
     const problem = { id: "1", kind: "source_failed", subject: "app:/shop/source.follower" };
-    const problems = [{ ...problem, summary: "the build has failed", remedy: "read the log" }];
+    const texts = { summary: "the build has failed", remedy: "read the log" };
+    const problems = [{ ...problem, ...texts, severity: "warning", since: Date.now() / 1000 }];
     await page.route("**/ui/problems*", (route) =>
       route.fulfill({ json: { problems, unknown: [] } }),
     );
