@@ -56,6 +56,7 @@ class ComposeDeploy {
   bool has_consent() const { return has_consent_; }
   bool has_imports() const { return !translation_.imports.empty(); }
   bool has_jobs() const;
+  bool is_of_follower() const { return !source_request_.empty(); }
 
  private:
   void PlacePins();

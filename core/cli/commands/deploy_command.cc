@@ -452,6 +452,7 @@ void DeployImporting(Session& session, const ImportDirectory& import) {
   DeployOptions options = flags.options();
   options.replace_root = replace_root;
   options.strict = strict;
+  options.hides_image_label = compose.is_of_follower();
   options.keep_instances = keep_instances;
   const bool is_compose = compose.Takes(paths);
   if (is_compose && !variables.empty())

@@ -133,7 +133,7 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
   std::optional<DeployResult> result;
   StepDisplay progress(session);
   asking.on_progress = std::bind_front(&StepDisplay::Update, &progress);
-  asking.hides_image_label = session.HasLiveProgress();
+  asking.hides_image_label |= session.HasLiveProgress();
   Deployer deployer(
       session.clock(), client, change, asking,
       [&](const std::string& line) { progress.Print(line); },

@@ -114,20 +114,30 @@ bool ChangesDefinition(const client::Change& change) {
          !std::ranges::all_of(change.fields, IsOfInstances);
 }
 
-std::vector<std::string> ShownChanges(const client::DryRun& dry_run,
+// No user has written the digest of a built image, or can pull it.
+void ShortenDigest(json::Value& value) {
+  constexpr size_t kShownBytes = sizeof("sha256:") - 1 + 12;
+  const std::string name(value.AsString());
+  if (const auto image = wire::BuiltImage::FromName(name))
+    value = json::Value(
+        name.substr(0, name.size() - image->digest.size() + kShownBytes));
+}
+
+// Scripts get the exact lines.
+std::vector<std::string> ShownChanges(client::DryRun dry_run,
                                       const DeployOptions& options) {
-  std::vector<std::string> lines = ChangeLines(dry_run);
-  for (const client::Change& change : dry_run.changes) {
-    const bool names_image =
-        std::ranges::any_of(change.fields, [](const auto& field) {
-          return wire::BuiltImage::FromName(field.after.AsString()).has_value();
-        });
-    for (const client::FieldChange& field : change.fields) {
-      if ((options.hides_image_label || names_image) &&
-          field.path.ends_with(absl::StrCat("/", marathon::kImageLabel)))
-        std::erase(lines, FieldChangeLine(field));
+  if (!options.hides_image_label) return ChangeLines(dry_run);
+  std::vector<std::string> hidden;
+  for (client::Change& change : dry_run.changes) {
+    for (client::FieldChange& field : change.fields) {
+      ShortenDigest(field.before);
+      ShortenDigest(field.after);
+      if (field.path.ends_with(absl::StrCat("/", marathon::kImageLabel)))
+        hidden.push_back(FieldChangeLine(field));
     }
   }
+  std::vector<std::string> lines = ChangeLines(dry_run);
+  for (const std::string& line : hidden) std::erase(lines, line);
   return lines;
 }
 

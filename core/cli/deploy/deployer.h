@@ -57,7 +57,9 @@ struct DeployOptions {
   std::function<void(int64_t step, const std::string& id,
                      const std::string& line)>
       on_progress = nullptr;
-  bool hides_image_label = false;  // Its change repeats that of the image.
+  // For people: shortens built images' digests, and hides the label that
+  // repeats them.
+  bool hides_image_label = false;
   // Unique to this change. With it, Marathon recognizes a repeated request.
   std::string request_id = {};
 };

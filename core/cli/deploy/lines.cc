@@ -9,28 +9,16 @@
 #include "core/marathon/json/diff.h"
 #include "core/marathon/json/text.h"
 #include "core/problems/remedies.h"
-#include "core/wire/built_images.h"
 
 namespace quorate::cli {
 namespace {
 
 using json::Value;
 
-constexpr size_t kShownDigestBytes = sizeof("sha256:") - 1 + 12;
-
 std::string FieldValue(const Value& value) {
   constexpr size_t kMaxBytes = 200;
   if (value.is_null()) return "(unset)";
   return Printable(marathon::Abbreviate(marathon::ToText(value), kMaxBytes));
-}
-
-// No user has written the digest of a built image, or can pull it.
-Value WithShortDigest(const Value& value) {
-  const auto image = wire::BuiltImage::FromName(value.AsString());
-  if (!image) return value;
-  const absl::string_view name = value.AsString();
-  return Value(std::string(
-      name.substr(0, name.size() - image->digest.size() + kShownDigestBytes)));
 }
 
 std::vector<std::string> WarningsAbout(const std::string& id,
@@ -111,8 +99,8 @@ std::string FieldChangeLine(const client::FieldChange& field) {
                         : field.after.is_null() ? "removed"
                                                 : "changed");
   return absl::StrCat("  ", Printable(field.path), ": ",
-                      FieldValue(WithShortDigest(field.before)), " -> ",
-                      FieldValue(WithShortDigest(field.after)));
+                      FieldValue(field.before), " -> ",
+                      FieldValue(field.after));
 }
 
 std::vector<std::string> ChangeLines(const client::DryRun& dry_run) {
