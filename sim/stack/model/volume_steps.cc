@@ -8,6 +8,7 @@
 #include "sim/stack/model/advice.h"
 #include "sim/stack/model/backup_steps.h"
 #include "sim/stack/model/steps.h"
+#include "sim/stack/model/observation.h"
 
 namespace quorate::sim::stack::model {
 namespace {
@@ -67,7 +68,8 @@ void CheckNamedMigration(Model& m, const Volume& volume, const Backup& backup) {
     return;
   const bool is_named = absl::StrContains(
       m.last_output, "last run of " + project.IdOf(kMigration));
-  if (last->started > backup.ended)
+  // No migration reaches a volume that the services have left.
+  if (last->started > backup.ended && HasWriter(m, volume))
     m.checks.WhenCalm("a restore names a migration that its data lacks",
                       last->started, is_named, m.last_output);
   if (*last->ended + 10s < backup.began)
