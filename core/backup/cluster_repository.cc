@@ -9,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/backup/cluster_backup.h"
+#include "core/backup/location.h"
 #include "core/problems/second_copy.h"
 #include "core/store/backup_file.h"
 #include "io/status_macros.h"
@@ -245,7 +246,11 @@ absl::Status ClusterRepository::RemoveDisplaced(Retention retention) {
        Displaced(RetainedOf(made, true), earlier, rivals_.Limit(retention)))
     ids.push_back(snapshots_[made_ + 1 + i].id);
   if (ids.empty()) return absl::OkStatus();
-  return restic_.Forget(ids, /*prunes=*/!made.tags.contains(kDamageTag));
+  absl::Status removed =
+      restic_.Forget(ids, /*prunes=*/!made.tags.contains(kDamageTag));
+  if (!absl::IsPermissionDenied(removed)) return removed;
+  note_(absl::StrCat("warning: ", kRefusesDeletions));
+  return absl::OkStatus();
 }
 
 std::string ClusterRepository::Listing() const {

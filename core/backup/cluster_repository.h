@@ -55,6 +55,7 @@ class Restic {
   // is a similar snapshot, or empty.
   virtual absl::Status Upload(const std::string& bytes, Tags tags,
                               const std::string& parent) = 0;
+  // PermissionDenied if the store is append-only.
   virtual absl::Status Forget(const std::vector<std::string>& ids,
                               bool prunes) = 0;
 };

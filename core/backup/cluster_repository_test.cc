@@ -46,6 +46,13 @@ class ClusterRepositoryTest : public testing::Test {
   std::string generation_ = "0";
 };
 
+TEST_F(ClusterRepositoryTest, AnAppendOnlyStoreKeepsAllAndFailsNothing) {
+  restic_.before_forget = absl::PermissionDeniedError("403 Forbidden");
+  BackUp("own", 1);
+  EXPECT_EQ(BackUp("own", 1), "12");
+  EXPECT_TRUE(Says("refuses deletions"));
+}
+
 TEST_F(ClusterRepositoryTest, ANewClusterNeitherRemovesNorOutranksALostOne) {
   for (const bool is_of_earlier_release : {false, true}) {
     restic_ = {};

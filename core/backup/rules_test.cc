@@ -1,10 +1,23 @@
 #include <gtest/gtest.h>
 
+#include "core/backup/location.h"
 #include "core/backup/retention.h"
 #include "core/backup/schedule.h"
 
 namespace quorate::backup {
 namespace {
+
+TEST(Location, JoinsAsEachStoreExpects) {
+  for (const auto& [location, below] : {std::pair("/mnt/a/", "/mnt/a/v"),
+                                        {"s3:s3.test/b", "s3:s3.test/b/v"},
+                                        {"sftp:a@b:/c", "sftp:a@b:/c/v"},
+                                        {"b2:bucket", "b2:bucket:v"},
+                                        {"b2:bucket/", "b2:bucket:v"},
+                                        {"b2:bucket:a", "b2:bucket:a/v"},
+                                        {"gs:bucket", "gs:bucket:/v"},
+                                        {"azure:box:/", "azure:box:/v"}})
+    EXPECT_EQ(RepositoryBelow(location, "v"), below);
+}
 
 TEST(Schedule, JudgesTheLastSuccess) {
   const Schedule cluster = Schedule::OfCluster(10000, 500);

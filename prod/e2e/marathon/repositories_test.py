@@ -1,11 +1,13 @@
-"""The restic of Debian 12 and 13, with directories and with moto's S3."""
+"""The restic of Debian 12 and 13, with directories, S3, REST and SFTP."""
 
 import contextlib
 import os
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
+import time
 import unittest
 
 from prod.e2e.harness import rights
@@ -13,6 +15,7 @@ from prod.e2e.harness.harness import HOST, await_true, free_base_port
 from prod.e2e.marathon.fixture import FAILED
 from prod.e2e.marathon.transfer_fixture import NAMED, ToolsTest, writer
 from prod.e2e.outside.faults import FAULTS, SILENCE, Front
+from prod.e2e.outside.rest_store import RestStore
 from prod.e2e.packages import debian_trees
 
 BACKUP = "volume", "backup", "db/rows"
@@ -128,6 +131,77 @@ class Debian12Test(ToolsTest):
                     front.inject(fault)
                     self.assertRegex(self.mesos(*BACKUP, status=FAILED),
                                      fault.cause)
+
+    def test_a_remote_store_gets_no_request_for_each_directory(self):
+        self.start(data=NAMED)
+        for number in range(500):
+            (self.directory() / str(number)).mkdir()
+            (self.directory() / f"{number}/file").write_text(str(number))
+        store = self.enterContext(RestStore(HOST, delay_seconds=0.03))
+        self.mesos(*BACKUP, *self.flags[1:], "--repository=" + store.location,
+                   "--stop")
+        for command in BACKUP, RESTORE:
+            store.requests.clear()
+            began = time.monotonic()
+            self.mesos(*command)
+            print(command[1], len(store.requests), "requests in",
+                  round(time.monotonic() - began, 1), "s", file=sys.stderr)
+            self.assertLess(len(store.requests), 200)
+        self.assertEqual((self.directory() / "499/file").read_text(), "499")
+        self.assertEqual(list(self.cluster.folder.rglob("work.*/cache")), [])
+
+    def test_an_append_only_store_keeps_every_backup(self):
+        self.start(data=NAMED, more={"external": {"name": "more"}})
+        store = self.enterContext(RestStore(HOST))
+        store.is_append_only = True
+        for text in "first", "second":
+            (self.directory() / "word").write_text(text)
+            self.assertIn("refuses deletions", self.mesos(
+                *BACKUP, *self.flags[1:], "--repository=" + store.location,
+                "--keep=1"))
+        self.assertEqual(store.names("locks"), [])
+        first, _ = self.backups()["ids"]
+        self.mesos(*RESTORE[:-1], "--backup=" + first)
+        self.assertEqual((self.directory() / "word").read_text(), "first")
+        store.is_append_only = False
+        self.assertNotIn("refuses", self.mesos(*BACKUP))
+        self.assertEqual(len(store.names("snapshots")), 2)
+
+    def serve_sftp(self):
+        """Returns the port. The server gives root another home directory."""
+        home, port = self.folder / "home", free_base_port(1)
+        subprocess.run(["sh", "-ec", f"""
+            mkdir -p -m 700 {home} {home}/.ssh; cd {home}
+            dropbearkey -t ed25519 -f host | grep ^ssh- >host.pub
+            ssh-keygen -q -t ed25519 -N '' -f key
+            cp key.pub .ssh/authorized_keys
+            echo root:x:0:0::{home}:/bin/sh >passwd"""], check=True)
+        server = self.enterContext(subprocess.Popen(
+            ["unshare", "--mount", "sh", "-ec",
+             "mount --bind passwd /etc/passwd; exec /usr/sbin/dropbear -FEs "
+             f"-r $PWD/host -P pid -p {HOST}:{port}"],
+            cwd=home, stderr=subprocess.PIPE))
+        self.addCleanup(server.terminate)
+        self.assertIn(b"Not backgrounding", server.stderr.readline())
+        return port
+
+    def test_sftp_needs_a_known_server_and_a_key(self):
+        self.start(data=NAMED)
+        (self.directory() / "word").write_text("kept")
+        port, home = self.serve_sftp(), self.folder / "home"
+        self.enterContext(self.tool("ssh", f"""exec /usr/bin/ssh -F none \
+            -i {home}/given -o UserKnownHostsFile={home}/known "$@" """))
+        backup = (*BACKUP, *self.flags[1:],
+                  f"--repository=sftp://root@{HOST}:{port}/{self.repository}")
+        self.assertIn("ssh_known_hosts", self.mesos(*backup, status=FAILED))
+        (home / "known").write_text(
+            f"[{HOST}]:{port} " + (home / "host.pub").read_text())
+        self.assertIn("give root a key", self.mesos(*backup, status=FAILED))
+        (home / "key").rename(home / "given")
+        self.mesos(*backup)
+        (self.directory() / "word").unlink()
+        self.mesos(*RESTORE)
+        self.assertEqual((self.directory() / "word").read_text(), "kept")
 
     def test_files_that_vanish_fail_nothing(self):
         self.deploy("PUT", "/v2/apps/db/store",

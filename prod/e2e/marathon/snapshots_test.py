@@ -95,6 +95,12 @@ class SnapshotsTest(ToolsTest):
                 self.mesos(*backup, "--max_pause=6secs", status=FAILED),
                 "longer than --max_pause.*--stop")
             self.await_rows()
+            # That of uutils kills only its child, and exits with 124.
+            with self.tool("timeout", """limit=$3; shift 3
+                    "$@" & sleep $limit; kill -KILL $!; exit 124"""):
+                self.assertIn("longer than --max_pause", self.mesos(
+                    *backup, "--max_pause=2secs", status=FAILED))
+            self.await_rows()
             for agent_dies in False, True:
                 task.write_text("")
                 self.mesos(*backup, "--max_pause=10mins", "--detach")

@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "core/backup/location.h"
 #include "core/backup/retention.h"
 #include "core/client/causes.h"
 #include "core/client/codes.h"
@@ -446,9 +447,10 @@ Transfer::Done Transfer::Seal() {
     return Then({steps_[step_]});
   }
   const backup::Rivals rivals = found->RivalsIn(made->series);
-  const backup::Retention retention =
-      rivals.Limit({record_.found_damage() ? 0 : record_.settings().keep(),
-                    record_.settings().every_seconds()});
+  const bool is_append_only = task_->Said("removal") == "refused";
+  const backup::Retention retention = rivals.Limit(
+      {record_.found_damage() || is_append_only ? 0 : record_.settings().keep(),
+       record_.settings().every_seconds()});
   auto [kept, foreign, forgotten] =
       found->Retain(*made, static_cast<int>(retention.keep), retention.every);
   if (rivals.one_may_run) forgotten.clear();
@@ -464,8 +466,9 @@ Transfer::Done Transfer::Seal() {
   record_.mutable_kept_backups()->Assign(
       kept.end() - std::min(std::ssize(kept), kMaxListedBackups), kept.end());
   record_.set_foreign_count(std::max(0, record_.kept_backups_size() - own));
-  if (record_.found_damage()) {
-    record_.add_warnings(kDamageBesideBackup);
+  if (record_.found_damage() || is_append_only) {
+    record_.add_warnings(record_.found_damage() ? kDamageBesideBackup
+                                                : backup::kRefusesDeletions);
     return true;
   }
   forgotten_ = std::move(forgotten);

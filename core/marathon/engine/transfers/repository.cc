@@ -14,6 +14,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/backup/location.h"
 #include "core/backup/retention.h"
 #include "core/client/causes.h"
 #include "core/marathon/spec/version.h"
@@ -364,6 +365,10 @@ absl::Status ResticError(int exit_code, absl::string_view message) {
   if (MentionsAny(message, {"no space left", "quota exceeded"})) {
     return absl::AbortedError(
         absl::StrCat("the target disk is full; free some space: ", message));
+  }
+  if (backup::IsSshRefused(message)) {
+    return absl::AbortedError(
+        absl::StrCat("ssh cannot log in; ", backup::kSshRemedy, ": ", message));
   }
   if (exit_code == kNoRepository ||
       MentionsAny(message, {"unable to open config file"})) {

@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
+#include "core/backup/location.h"
 #include "core/client/causes.h"
 #include "core/client/codes.h"
 #include "core/launch_spec/exit_status.h"
@@ -56,9 +57,9 @@ void SetResticVariables(const records::Transfer& transfer,
   // part of an id begins with '-'.
   SetPlainVariable(
       "RESTIC_REPOSITORY",
-      absl::StrCat(absl::StripSuffix(settings.repository(), "/"), "/",
-                   absl::StrReplaceAll(PlanOf(transfer).substr(1),
-                                       {{"_", "_-"}, {"/", "_"}})),
+      backup::RepositoryBelow(settings.repository(),
+                              absl::StrReplaceAll(PlanOf(transfer).substr(1),
+                                                  {{"_", "_-"}, {"/", "_"}})),
       task);
   SetPlainVariable("VOLUME_SERIES", BackupSeriesOf(transfer), task);
   SetPlainVariable("VOLUME_BACKUP", BackupIdOf(transfer), task);

@@ -16,6 +16,7 @@
 #include "absl/strings/strip.h"
 #include "core/auth/key_file.h"
 #include "core/backup/cluster_repository.h"
+#include "core/backup/location.h"
 #include "core/base/outside_call.h"
 #include "core/store/backup_file.h"
 #include "io/status_macros.h"
@@ -39,6 +40,17 @@ absl::Status CheckForRefusal(absl::string_view errors) {
   errors = absl::StripAsciiWhitespace(errors);
   return absl::PermissionDeniedError(
       absl::StrCat("restic failed: ", errors.substr(errors.rfind('\n') + 1)));
+}
+
+// Each store words its refusal differently.
+bool IsRemovalRefused(absl::string_view errors) {
+  return std::ranges::any_of(
+      std::vector<absl::string_view>(absl::StrSplit(errors, '\n')),
+      [](absl::string_view line) {
+        return absl::StrContains(line, "Remove(<snapshot/") &&
+               !IsPassingFault(line) && !absl::StrContains(line, "(50") &&
+               !absl::StrContains(line, "(429");
+      });
 }
 
 store::State ReadKeys(Session& session, const registry::RegistryState& state) {
@@ -121,14 +133,16 @@ absl::Status StageImages(Session& session, const std::string& directory,
   return absl::OkStatus();
 }
 
-// A directory for a backup's file, which has the cluster's keys.
+// A directory for restic's cache, or for a backup's file, which has the
+// cluster's keys.
 struct BackupStaging {
   ~BackupStaging() {
     disk.RemoveTree(path).IgnoreError();  // /run is in memory.
   }
 
   io::Disk& disk;
-  const std::string path = absl::StrCat("/run/mesos-backup-", getpid());
+  const char* const use = "backup";
+  const std::string path = absl::StrCat("/run/mesos-", use, "-", getpid());
   const std::string file = absl::StrCat(path, "/", kFileInSnapshot);
 };
 
@@ -138,8 +152,8 @@ class ResticProgram final : public backup::Restic {
   ResticProgram(Session& session, const std::string& location,
                 std::vector<std::string> variables)
       : session_(session), variables_(std::move(variables)) {
-    variables_.push_back(absl::StrCat(
-        "RESTIC_REPOSITORY=", absl::StripSuffix(location, "/"), "/_cluster"));
+    variables_.push_back("RESTIC_REPOSITORY=" +
+                         backup::RepositoryBelow(location, "_cluster"));
   }
 
   absl::StatusOr<std::vector<Snapshot>> List() const override {
@@ -213,8 +227,15 @@ class ResticProgram final : public backup::Restic {
                       bool prunes) override {
     std::vector<std::string> words = {"forget", "--quiet"};
     words.insert(words.end(), ids.begin(), ids.end());
-    if (prunes) words.emplace_back("--prune");
-    return Run(std::move(words)).status;
+    const ToolResult result = Run(std::move(words));
+    // Some versions of restic succeed although they have removed nothing.
+    if (IsRemovalRefused(result.errors)) {
+      RETURN_IF_ERROR(RemoveStaleLocks());
+      return absl::PermissionDeniedError(result.errors);
+    }
+    absl::Status status = result.status;
+    if (status.ok() && prunes) status = Run({"prune", "--quiet"}).status;
+    return status.ok() ? status : absl::AbortedError(status.message());
   }
 
  private:
@@ -225,7 +246,12 @@ class ResticProgram final : public backup::Restic {
       session_.Fail(
           "restic is not installed; run 'apt install restic', or your system's "
           "equivalent");
-    words.insert(words.begin(), {*path, "--no-cache"});
+    // Without a cache, restic fetches each directory alone. A new one hides no
+    // damage.
+    const BackupStaging cache{session_.environment().disk(), "restic"};
+    if (absl::Status made = MakePrivateDirectory(cache.path); !made.ok())
+      return {.status = std::move(made)};
+    words.insert(words.begin(), {*path, "--cache-dir=" + cache.path});
     ToolRunner runner(&session_.loop());
     std::unique_ptr<io::Job> job;
     return session_.Await<ToolResult>([&](auto done) {
@@ -242,6 +268,9 @@ class ResticProgram final : public backup::Restic {
     if (absl::StrContains(result.errors, "wrong password"))
       return absl::PermissionDeniedError(
           "the password does not open the repository");
+    if (backup::IsSshRefused(result.errors))
+      return absl::PermissionDeniedError(absl::StrCat(
+          "ssh cannot log in; ", backup::kSshRemedy, ": ", result.errors));
     return {result.status.code(),
             absl::StrCat(result.status.message(),
                          "\nCheck --repository, and the keys for it.")};
