@@ -53,8 +53,13 @@ struct ClientSettings {
   bool upgraded = false;
   bool answers_health = false;  // See health.h.
   uint16_t hook_port = 0;       // See hook_port.h. With 0, no hook is served.
+  // Further networks, whose proxies pass on what visitors send. Only the
+  // address and the scheme that they report are believed.
+  std::vector<std::string> edge_proxies = {};
 
-  bool has_proxies() const { return !trusted_proxies.empty(); }
+  bool has_proxies() const {
+    return !trusted_proxies.empty() || !edge_proxies.empty();
+  }
 };
 
 // True if the load balancer that saved this text began with 3.1 or earlier.

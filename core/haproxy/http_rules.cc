@@ -81,10 +81,52 @@ void RenderPathRules(const Config& config, std::string& text) {
     Line(text, kBadRequest, condition);
 }
 
+void RenderClientAddress(const ClientSettings& clients, std::string& text) {
+  constexpr int kMaxProxiesInARow = 4;
+  if (!clients.has_proxies()) return;
+  for (const auto* list : {&clients.trusted_proxies, &clients.edge_proxies}) {
+    if (!list->empty())
+      Line(text, "acl quorate_hop var(txn.client) -m ip ",
+           absl::StrJoin(*list, " "));
+  }
+  if (!clients.edge_proxies.empty()) {
+    Line(text, "acl quorate_edge src ",
+         absl::StrJoin(clients.edge_proxies, " "));
+    // A visitor's quote would hide the entry that the proxy has appended.
+    Line(text, kBadRequest,
+         R"(quorate_edge { req.fhdr(x-forwarded-for) -m sub '"' })");
+  }
+  Line(text, "http-request set-var(txn.client) src");
+  // An entry that is no address ends the search.
+  std::string conditions;
+  for (int i = 1; i <= kMaxProxiesInARow; ++i) {
+    const std::string entry =
+        absl::StrCat("req.hdr_ip(x-forwarded-for,-", i, ")");
+    absl::StrAppend(&conditions, " { ", entry, " -m found }");
+    Line(text, "http-request set-var(txn.client) ", entry, " if quorate_hop",
+         conditions);
+  }
+}
+
+void RenderAllowList(const Exposure& exposure, const ClientSettings& clients,
+                     std::string& text) {
+  if (exposure.allowed_networks.empty()) return;
+  const std::string networks = absl::StrJoin(exposure.allowed_networks, " ");
+  if (!exposure.http || clients.edge_proxies.empty()) {
+    return Line(
+        text,
+        exposure.http ? "http-request deny" : "tcp-request content reject",
+        " unless { src ", networks, " }");
+  }
+  Line(text, "http-request deny if !quorate_edge !{ src ", networks, " }");
+  Line(text, "http-request deny if quorate_edge !{ var(txn.client) -m ip ",
+       networks, " }");
+}
+
 void RenderTrust(const ClientSettings& clients, std::string& text) {
-  if (clients.has_proxies()) {
-    Line(text, "acl quorate_proxy src ",
-         absl::StrJoin(clients.trusted_proxies, " "));
+  for (const auto* list : {&clients.trusted_proxies, &clients.edge_proxies}) {
+    if (!list->empty())
+      Line(text, "acl quorate_proxy src ", absl::StrJoin(*list, " "));
   }
   Line(text, "http-request set-var(txn.used_tls) bool(true) if { ssl_fc }",
        clients.has_proxies()
@@ -110,10 +152,14 @@ void RenderForwarding(const Exposure& exposure, const ClientSettings& clients,
   // CGI and its heirs read an underscore as a dash.
   Line(text, "http-request del-header '^(forwarded|x[-_]real[-_]ip|",
        "x[-_]forwarded[-_](for|host|port|prefix|proto|scheme|server|ssl))$' ",
-       "-m reg", clients.has_proxies() ? " unless quorate_proxy" : "");
+       "-m reg", clients.has_proxies() ? " if !quorate_proxy" : "",
+       clients.edge_proxies.empty() ? "" : " || quorate_edge");
+  if (!clients.edge_proxies.empty()) {
+    set("X-Forwarded-For", "%[var(txn.client)]", " quorate_edge");
+    set("X-Forwarded-Proto", "https", absl::StrCat(" quorate_edge ", kUsedTls));
+  }
   if (clients.has_proxies()) {
-    set("X-Real-IP", "%[req.hdr(x-forwarded-for,-1)]",
-        " { req.hdr(x-forwarded-for) -m found }");
+    set("X-Real-IP", "%[var(txn.client)]");
     set("X-Forwarded-Port", "443", absl::StrCat(" !{ ssl_fc } ", kUsedTls));
   }
   set("X-Real-IP", "%[src]");

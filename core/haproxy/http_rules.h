@@ -17,6 +17,13 @@ inline constexpr char kUsedTls[] = "{ var(txn.used_tls) -m found }";
 // some servers would still read as belonging to another route.
 void RenderPathRules(const Config& config, std::string& text);
 
+// Finds the client in X-Forwarded-For: the last address that is no proxy's. In
+// HTTP mode, it precedes the following functions.
+void RenderClientAddress(const ClientSettings& clients, std::string& text);
+
+void RenderAllowList(const Exposure& exposure, const ClientSettings& clients,
+                     std::string& text);
+
 void RenderTrust(const ClientSettings& clients, std::string& text);
 
 // Writes all forwarding headers but our own entry of X-Forwarded-For. It must

@@ -468,11 +468,8 @@ void RenderProxy(const std::string& name, const Proxy& proxy,
   if (exposure.balance == "source" || exposure.balance == "uri") {
     Line(text, "hash-type consistent");
   }
-  if (!exposure.allowed_networks.empty()) {
-    Line(text,
-         exposure.http ? "http-request deny" : "tcp-request content reject",
-         " unless { src ", absl::StrJoin(exposure.allowed_networks, " "), " }");
-  }
+  if (exposure.http) RenderClientAddress(clients, text);
+  RenderAllowList(exposure, clients, text);
   if (const uint32_t seconds = proxy.options.timeout_seconds; seconds != 0) {
     Line(text, "timeout server ", seconds, "s");
     Line(text, "timeout tunnel ", seconds, "s");
@@ -557,6 +554,9 @@ std::string Render(const Config& config, const Settings& settings,
     Line(text, "stats socket unix@stats.sock mode 600 level user");
   }
   text += kDefaults;
+  // A proxy must close first, or its next request may be lost. Cloudflare keeps
+  // an idle connection for 15 minutes.
+  if (clients.has_proxies()) Line(text, "timeout http-keep-alive 20m");
   RenderStats(config, settings, text);
   RenderVirtualHosts(config, settings, clients, text);
   for (const auto& [name, proxy] : config) {

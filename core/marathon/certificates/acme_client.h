@@ -46,8 +46,19 @@ struct IssuedCertificate {
   io::WallTime end;
 };
 
+// Some proxies refuse a request without this header.
+inline constexpr char kChallengeUserAgent[] =
+    "Mozilla/5.0 (compatible; Quorate challenge check)";
+
+struct FetchedChallenge {
+  int status = 0;
+  std::string location;
+  std::string body;
+};
+
 class AcmeClient {
  public:
+  using OnFetched = std::function<void(absl::StatusOr<FetchedChallenge>)>;
   using OnOrdered = std::function<void(absl::StatusOr<IssuedCertificate>)>;
 
   virtual ~AcmeClient() = default;
@@ -62,6 +73,14 @@ class AcmeClient {
                                          const AcmeAccount& account,
                                          const std::string& name,
                                          OnOrdered done) = 0;
+
+  // Gets the https:// `url` as the server would when it follows a redirect of a
+  // challenge: with any certificate. It follows no redirect itself. Returns
+  // null if this client cannot.
+  virtual std::unique_ptr<io::Job> FetchOverTls(const std::string& /*url*/,
+                                                const OnFetched& /*done*/) {
+    return nullptr;
+  }
 };
 
 // What one Marathon process needs to obtain and store certificates.

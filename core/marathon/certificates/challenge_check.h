@@ -7,17 +7,20 @@
 #include <memory>
 #include <string>
 
+#include "core/marathon/certificates/acme_client.h"
 #include "io/environment.h"
 #include "io/job.h"
 
 namespace quorate::marathon {
 
-// `address` is AcmeSettings::check_address.
+// `address` is AcmeSettings::check_address. Without a `client`, a redirect to
+// HTTPS fails the check.
 std::unique_ptr<io::Job> CheckChallenge(io::Environment& environment,
                                         const std::string& name,
                                         const std::string& address,
                                         const std::string& thumbprint,
-                                        io::Job::Done done);
+                                        io::Job::Done done,
+                                        AcmeClient* client = nullptr);
 
 }  // namespace quorate::marathon
 

@@ -31,6 +31,9 @@ constexpr auto kDnsOrderTimeout = std::chrono::minutes(20);
 constexpr io::Duration kFirstPause = std::chrono::minutes(2);
 constexpr int64_t kMaxDoublings = 7;
 constexpr io::Duration kPauseAfterRefusal = std::chrono::days(1);
+// The server may reach a name that Marathon cannot, so a certificate that is
+// still valid is renewed once its check has failed for this long.
+constexpr io::Duration kPauseOfUncheckedRenewals = std::chrono::hours(1);
 constexpr size_t kMaxErrorBytes = 600;
 
 // A refusal is tried again after all, because nobody tells the cluster when it
@@ -224,7 +227,8 @@ void Issuer::CheckNext() {
   if (SubjectOf(next) != next) return OnChecked(next, absl::OkStatus());
   job_ = CheckChallenge(environment_, next, stored_.settings().check_address,
                         stored_.account().thumbprint,
-                        std::bind_front(&Issuer::OnChecked, this, next));
+                        std::bind_front(&Issuer::OnChecked, this, next),
+                        backend_.client.get());
 }
 
 void Issuer::OnChecked(const std::string& name, const absl::Status& status) {
@@ -234,11 +238,16 @@ void Issuer::OnChecked(const std::string& name, const absl::Status& status) {
   wanted.check_at = clock_.Now() + wanted.pause.Next();
   LOG_IF(WARNING, !status.ok() && wanted.check_error.empty())
       << "not ordering a certificate for " << name << ": " << status.message();
+  if (wanted.check_error.empty()) wanted.failing_since = clock_.Now();
   wanted.check_error = std::string(status.message());
-  if (!status.ok()) return;
-  wanted.pause.Reset();
   const std::string subject = SubjectOf(name);
   CertificateRecord record = RecordOf(subject);
+  if (!status.ok() &&
+      (clock_.Now() - wanted.failing_since < kPauseOfUncheckedRenewals ||
+       clock_.WallNow() >= record.certificate.end))
+    return;
+  wanted.check_error.clear();
+  wanted.pause.Reset();
   ++record.attempts;
   record.attempted_at = clock_.WallNow();
   storing_attempt_ = true;

@@ -62,6 +62,7 @@ class Issuer {
     io::Instant check_at;
     quorate::Backoff pause{std::chrono::seconds(2), std::chrono::minutes(2)};
     std::string check_error;
+    io::Instant failing_since = {};
   };
 
   void Tick();

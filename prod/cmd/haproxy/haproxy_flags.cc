@@ -128,6 +128,13 @@ void HaproxyFlags::AddListenerFlags(flags::FlagSet* flags) {
             "upgraded from 3.1 or earlier passes on a client's headers.")
       .ValueName("NETWORKS")
       .Check(CheckProxies);
+  flags
+      ->Add(&edge_proxies_, "edge_proxies",
+            "The comma-separated networks of proxies that pass on visitors' "
+            "headers, such as a CDN's. Only the address and the scheme that "
+            "they report are believed, and allow lists check that address.")
+      .ValueName("NETWORKS")
+      .Check(CheckProxies);
   flags->Add(&settings_.http_port, "http_port",
              "The port of the virtual hosts. 0 turns it off.");
   flags->Add(&settings_.https_port, "https_port",
@@ -190,12 +197,15 @@ std::string HaproxyFlags::name() const {
 haproxy::ClientSettings HaproxyFlags::clients(
     const std::string& saved_config) const {
   const bool upgraded = haproxy::WasUpgraded(saved_config);
-  return {.trusted_proxies = Items(
-              trusted_proxies_ == "none" ? "" : trusted_proxies_.value_or("")),
-          .passes_headers = upgraded && !trusted_proxies_,
+  const auto networks = [](const std::optional<std::string>& list) {
+    return Items(list == "none" ? "" : list.value_or(""));
+  };
+  return {.trusted_proxies = networks(trusted_proxies_),
+          .passes_headers = upgraded && !trusted_proxies_ && !edge_proxies_,
           .ipv6 = ipv6_.value_or(!upgraded),
           .upgraded = upgraded,
-          .answers_health = true};
+          .answers_health = true,
+          .edge_proxies = networks(edge_proxies_)};
 }
 
 haproxy::Settings HaproxyFlags::settings() const {

@@ -48,6 +48,7 @@ class HaproxyFlags {
   std::string groups_ = "external";
   std::optional<std::string> certificates_;
   std::optional<std::string> trusted_proxies_;
+  std::optional<std::string> edge_proxies_;
   std::optional<bool> ipv6_;
   std::string program_ = "haproxy";
   std::string work_dir_;

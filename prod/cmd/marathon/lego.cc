@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -33,6 +35,12 @@ constexpr size_t kMaxPemBytes = 32 << 10;
 absl::Status LegoError(const ToolResult& result, const AcmeSettings& settings) {
   constexpr size_t kShortestSecret = 6;
   constexpr absl::string_view kStamp = "2006/01/02 15:04:05 ";
+  if (absl::StrContains(result.output + result.errors,
+                        "flag provided but not defined")) {
+    return absl::FailedPreconditionError(
+        "this version of lego takes other flags; install lego 4 on every host "
+        "with Marathon");
+  }
   std::vector<absl::string_view> entry;
   for (absl::string_view line :
        absl::StrSplit(result.errors, '\n', absl::SkipWhitespace())) {
@@ -153,6 +161,20 @@ class LegoOrder final : public io::Job {
   std::unique_ptr<io::Job> tool_;
 };
 
+// Reads the body, and then the line that FetchOverTls has curl append.
+absl::StatusOr<marathon::FetchedChallenge> CurlAnswer(
+    const ToolResult& result) {
+  RETURN_IF_ERROR(result.status);
+  const size_t end = result.output.rfind('\n');
+  const std::pair<std::string, std::string> words =
+      absl::StrSplit(result.output.substr(end + 1), absl::MaxSplits(' ', 1));
+  marathon::FetchedChallenge answer{.location = words.second,
+                                    .body = result.output.substr(0, end)};
+  if (!absl::SimpleAtoi(words.first, &answer.status))
+    return absl::InternalError("curl has printed no status");
+  return answer;
+}
+
 class Lego final : public marathon::AcmeClient {
  public:
   Lego(ToolRunner& tools, io::Disk& disk) : tools_(tools), disk_(disk) {}
@@ -170,6 +192,23 @@ class Lego final : public marathon::AcmeClient {
     auto order = std::make_unique<LegoOrder>(disk_, name);
     order->Start(tools_, settings, account, done);
     return order;
+  }
+
+  std::unique_ptr<io::Job> FetchOverTls(const std::string& url,
+                                        const OnFetched& done) override {
+    const absl::StatusOr<std::string> curl = FindTool("curl");
+    if (!curl.ok()) {
+      return tools_.Report(
+          absl::NotFoundError("its redirect to HTTPS needs the package curl"),
+          done);
+    }
+    return tools_.Run(
+        {.arguments = {*curl, "--disable", "--silent", "--show-error",
+                       "--insecure", "--globoff", "--noproxy", "*",
+                       "--max-filesize", "1M", "--user-agent",
+                       marathon::kChallengeUserAgent, "--write-out",
+                       "\n%{http_code} %{redirect_url}", "--url", url}},
+        [done](const ToolResult& result) { done(CurlAnswer(result)); });
   }
 
  private:

@@ -1,10 +1,16 @@
 """Certificates from pebble, through lego, on two load balancers."""
 
+import http.server
+import os
 import socket
+import ssl
 import subprocess
 import sys
+import threading
 import unittest
+from unittest import mock
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.client import Client
 from prod.e2e.harness.harness import (
     HOST, RUNFILES, await_true, free_base_port, new_folder)
@@ -166,6 +172,54 @@ class AcmeTest(Cluster):
         self.await_why("does not decrypt")
         self.enable(discard_unreadable="true")
         self.await_served(self.first, other_than=certificate)
+
+    def serve_proxy(self):
+        """Returns a port that needs a User-Agent, and redirects to HTTPS."""
+        balancer = self.first.http_port
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                if "User-Agent" not in self.headers:
+                    return self.send_error(403)
+                secure = self.server.server_port == 443
+                self.send_response(200 if secure else 301)
+                self.send_header("Location", f"https://{HOST}{self.path}")
+                self.end_headers()
+                if secure:
+                    self.wfile.write(fetch(balancer, self.path, Host=NAME).body)
+
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(self.pebble.ca_file,
+                            self.pebble.ca_file.with_suffix(".key"))
+        for port in 443, 0:
+            server = self.enterContext(
+                http.server.HTTPServer((HOST, port), Handler))
+            if port:
+                server.socket = tls.wrap_socket(server.socket, server_side=True)
+            threading.Thread(target=server.serve_forever).start()
+            self.addCleanup(server.shutdown)
+        return server.server_port
+
+    @rights.needs("containers")  # The test then has its own port 443.
+    def test_a_proxy_that_redirects_to_https_delays_no_order(self):
+        self.start_pebble()
+        self.deploy()
+        self.enable(check_address=f"{HOST}:{self.serve_proxy()}")
+        self.await_served(self.first)
+
+    def test_lego_5_is_named(self):
+        self.start_pebble()
+        lego = self.folder / "bin/lego"
+        lego.parent.mkdir()
+        lego.write_text("#!/bin/sh\necho Incorrect Usage: flag provided but "
+                        "not defined: -server >&2; exit 1")
+        lego.chmod(0o755)
+        self.stop_marathon()
+        with mock.patch.dict(os.environ, PATH=f"{lego.parent}:{os.defpath}"):
+            self.cluster.up()
+        self.deploy()
+        self.enable()
+        self.await_why("install lego 4")
 
     def test_one_wildcard_serves_the_names_below_it(self):
         self.start_pebble()

@@ -97,6 +97,29 @@ class ProtocolsTest(BridgeTest):
                  "--trusted_proxies=" + bad], capture_output=True, text=True)
             self.assertIn("up to 50 addresses", done.stderr)
 
+    def test_an_edge_proxy_chooses_only_the_address_and_the_scheme(self):
+        self.put("web", self.ports[0], VHOST="a.test")
+        self.put("admin", self.ports[1], VHOST="b.test",
+                 BACKEND_NETWORK_ALLOWED_ACL="192.0.2.0/24")
+        self.await_status(403, Host="b.test", **CLAIMED)
+        self.relaunch(f"--edge_proxies={HOST},198.51.100.0/24")
+        self.await_status(200, Host="b.test", **CLAIMED)
+        self.assertEqual(self.forwarded(), {
+            "x-forwarded-for": "192.0.2.1, " + HOST, "x-real-ip": "192.0.2.1",
+            "x-forwarded-host": "a.test", "x-forwarded-proto": "https"})
+        for chain, client in (
+                ("192.0.2.1, 203.0.113.9", "203.0.113.9"),
+                ("203.0.113.9, 192.0.2.1, 198.51.100.7", "192.0.2.1"),
+                ("192.0.2.1, 192.0.2.1, unknown", HOST),
+                ("192.0.2.1, 2001:db8::1", "2001:db8::1")):
+            headers = {"x-forwarded-for": chain}
+            self.assertEqual(self.ask(**headers).json["x-real-ip"], client)
+            self.await_status(200 if client == "192.0.2.1" else 403,
+                              Host="b.test", **headers)
+        self.await_status(400, **{"x-forwarded-for": '", 203.0.113.9'})
+        self.assertIn("http-keep-alive 20m",
+                      (self.bridge.work / "haproxy.cfg").read_text())
+
     def test_an_upgraded_balancer_passes_headers_until_it_has_the_flag(self):
         self.bridge.shut_down()
         saved = self.bridge.work / "haproxy.cfg"
