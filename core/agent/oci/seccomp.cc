@@ -24,9 +24,9 @@ struct Target {
   bool omits_x32 = false;
 };
 
-// The calls that Docker allows only with a capability, or never.
+// The calls that Docker allows only with a capability, in part, or never.
 constexpr std::pair<const char*, const char*> kRestrictedCalls[] = {
-    {"", "keyctl pivot_root"},
+    {"", "keyctl pivot_root socket"},
     {"CAP_SYS_ADMIN",
      "clone clone3 fsconfig fsmount fsopen fspick mount mount_setattr "
      "move_mount open_tree setns umount umount2 unshare"},
@@ -48,6 +48,33 @@ std::set<std::string> RestrictedCalls(const Target& target) {
   return names;
 }
 
+// The address families that Docker denies: AF_ALG and AF_VSOCK.
+constexpr int kDeniedFamilies[] = {38, 40};
+constexpr int kLastFamily = 45;  // AF_MCTP.
+
+// Writes a rule for one call whose first argument compares by `op` to `value`.
+// With an `error` of 0, it allows the call.
+void WriteCase(const char* name, const char* op, uint64_t value, int error,
+               json::JsonWriter& writer) {
+  writer.StartObject().Key("names").StartArray().String(name).EndArray();
+  writer.Key("action").String(error == 0 ? "SCMP_ACT_ALLOW" : "SCMP_ACT_ERRNO");
+  if (error != 0) writer.Key("errnoRet").Int(error);
+  writer.Key("args").StartArray();
+  writer.StartObject().Key("index").Int(0).Key("value").Uint(value);
+  writer.Key("valueTwo").Int(0).Key("op").String(op);
+  writer.EndObject().EndArray().EndObject();
+}
+
+// The allowed range is closed, because a filter compares 64 bits of the family,
+// and the kernel reads only the lower 32.
+void WriteSocketRules(json::JsonWriter& writer) {
+  WriteCase("socket", "SCMP_CMP_LT", kDeniedFamilies[0], 0, writer);
+  for (int family = kDeniedFamilies[0]; family <= kLastFamily; ++family) {
+    const bool is_denied = std::ranges::count(kDeniedFamilies, family) > 0;
+    WriteCase("socket", "SCMP_CMP_EQ", family, is_denied ? EPERM : 0, writer);
+  }
+}
+
 void WriteDenial(const std::vector<std::string>& names, int error,
                  json::JsonWriter& writer) {
   json::WriteStrings(names, writer.StartObject().Key("names"));
@@ -56,13 +83,9 @@ void WriteDenial(const std::vector<std::string>& names, int error,
 }
 
 void WriteRestrictions(std::set<std::string> names, json::JsonWriter& writer) {
-  if (names.erase("clone") > 0) {
-    writer.StartObject().Key("names").StartArray().String("clone").EndArray();
-    writer.Key("action").String("SCMP_ACT_ALLOW").Key("args").StartArray();
-    writer.StartObject().Key("index").Int(0).Key("value").Uint(kNamespaceFlags);
-    writer.Key("valueTwo").Int(0).Key("op").String("SCMP_CMP_MASKED_EQ");
-    writer.EndObject().EndArray().EndObject();
-  }
+  if (names.erase("socket") > 0) WriteSocketRules(writer);
+  if (names.erase("clone") > 0)
+    WriteCase("clone", "SCMP_CMP_MASKED_EQ", kNamespaceFlags, 0, writer);
   // A filter cannot see the flags of clone3. ENOSYS makes callers use clone.
   if (names.erase("clone3") > 0) WriteDenial({"clone3"}, ENOSYS, writer);
   if (!names.empty()) WriteDenial({names.begin(), names.end()}, EPERM, writer);
@@ -76,7 +99,11 @@ void WriteRule(const json::Value& rule, const std::set<std::string>& except,
     names.emplace_back(name.AsString());
   }
   if (!rule["names"].is_array()) names.emplace_back(rule["name"].AsString());
-  std::erase_if(names, [&](const auto& name) { return except.contains(name); });
+  // The profile's own denials of certain sockets stay.
+  const bool denies = rule["action"].AsString() == "SCMP_ACT_ERRNO";
+  std::erase_if(names, [&](const auto& name) {
+    return except.contains(name) && !(denies && name == "socket");
+  });
   if (names.empty()) return;
   json::WriteStrings(names, writer.StartObject().Key("names"));
   json::CopyMembers(rule, {"includes", "excludes", "comment", "name", "names"},

@@ -17,7 +17,8 @@ namespace quorate::agent {
 // container with the bounding set `capabilities`. Returns JSON.
 //
 // `restrict_as_docker` is for Podman's profile. It also denies the calls which
-// that allows and Docker's default does not, such as unshare and keyctl.
+// that allows and Docker's default does not, such as unshare and keyctl, and
+// sockets of the families AF_ALG and AF_VSOCK.
 absl::StatusOr<std::string> ConvertSeccompProfile(
     absl::string_view profile, absl::string_view architecture,
     uint64_t capabilities, bool restrict_as_docker = false);

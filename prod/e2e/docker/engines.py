@@ -26,6 +26,8 @@ for pid in $(ps -eo ppid=,args= | awk '$3 == 100000 { print $1 }'); do
   done </proc/$pid/environ || true
 done"""
 # Says whether the caller has the address of the name in the query.
+# Debian's Docker is too old to deny AF_ALG.
+_SOCKETS = {"inet": (2, 1), "netlink": (16, 3), "vsock": (40, 1)}
 _CALLER = b"""#!/bin/sh
 address=${REMOTE_ADDR##*:}
 printf '\\nknown by its name: '
@@ -58,6 +60,8 @@ def push_images(site: founded.Site) -> None:
     layers = [registry.busybox_layer(), registry.tar(
         registry.Entry("probe", script, 0o755),
         registry.Entry("probe-caller", _CALLER, 0o755),
+        *(registry.Entry(f"socket.{name}", registry.socket_probe(*call), 0o755)
+          for name, call in _SOCKETS.items()),
         registry.directory("state", 0o777), registry.directory("seeded", 0o777),
         registry.Entry("seeded/file", b"from the image", uid=1234))]
     config = {"Cmd": ["/probe"], "Env": ["HOST=0.0.0.0", "UNSET=image"]}

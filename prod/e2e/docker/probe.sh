@@ -60,6 +60,10 @@ network() {
     net/ipv4/ip_unprivileged_port_start net/ipv4/ping_group_range; do
     echo "${name##*/} $(cat "/proc/sys/$name")"
   done
+  for program in /socket.*; do
+    "$program"
+    echo "${program#/} $?"
+  done
   show mtu /sys/class/net/eth0/mtu
   sed -n 's/^[a-z]/resolver.&/p' /etc/resolv.conf
   awk '/^(::|f[ef]|127|192)/ { for (i = 2; i <= NF; i++) print "hosts." $i, $1 }' \

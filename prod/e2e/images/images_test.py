@@ -1,7 +1,7 @@
 """Containers with images on a real agent, with runc, skopeo and overlayfs."""
 import base64
+import errno
 import platform
-import struct
 import subprocess
 import unittest
 
@@ -194,17 +194,24 @@ class Confinement(unittest.TestCase):
     def test_a_program_that_probes_for_x32_is_not_killed(self):
         # An ELF file that calls x32's getpid(), and then exit(0).
         code = bytes.fromhex("b827000040 0f05 b83c000000 31ff 0f05")
-        base, headers = 0x400000, 120
-        size = headers + len(code)
-        program = base64.b64encode(
-            struct.pack("<16sHHIQQQI6H", b"\x7fELF\2\1\1", 2, 62, 1,
-                        base + headers, 64, 0, 0, 64, 56, 1, 0, 0, 0)
-            + struct.pack("<II6Q", 1, 5, 0, base, base, size, size, 4096)
-            + code).decode()
+        program = base64.b64encode(registry.program(code)).decode()
         self.assertEqual("0", AGENT.output(
             f"echo {program} | busybox base64 -d > /probe; "
             "busybox chmod +x /probe; /probe; echo $?",
             container=mesos(BUSYBOX)))
+
+    @unittest.skipUnless(platform.machine() == "x86_64", "needs x86-64")
+    def test_the_sockets_that_docker_denies_are_denied(self):
+        # The kernel would read the last family as AF_ALG.
+        errors = {(2, 1): 0, (16, 3): 0, (38, 5): errno.EPERM,
+                  (40, 1): errno.EPERM, (1 << 32 | 38, 5): errno.ENOSYS}
+        script = "".join(
+            f"echo {base64.b64encode(registry.socket_probe(*each)).decode()} | "
+            "busybox base64 -d >/p; busybox chmod +x /p; /p; echo $?; "
+            for each in errors)
+        for container in mesos(BUSYBOX), docker(BUSYBOX, "cap-drop=ALL"):
+            self.assertEqual(list(map(str, errors.values())),
+                             AGENT.output(script, container=container).split())
 
     def test_only_a_privileged_container_may_mount(self):
         script = "mount -t tmpfs none /tmp 2>/dev/null; echo $?; " + STATUS

@@ -6,6 +6,7 @@ import io
 import json
 import pathlib
 import shutil
+import struct
 import subprocess
 import tarfile
 import tempfile
@@ -68,6 +69,24 @@ def busybox_layer() -> bytes:
         ),
         Entry("etc/group", b"root:x:0:\napp:x:1235:\nstaff:x:50:app\n")
     )
+
+
+def program(code: bytes) -> bytes:
+    """An ELF file for x86-64 that runs this machine code."""
+    base, headers = 0x400000, 120
+    size = headers + len(code)
+    return (struct.pack("<16sHHIQQQI6H", b"\x7fELF\2\1\1", 2, 62, 1,
+                        base + headers, 64, 0, 0, 64, 56, 1, 0, 0, 0)
+            + struct.pack("<II6Q", 1, 5, 0, base, base, size, size, 4096)
+            + code)
+
+
+def socket_probe(family: int, kind: int = 1) -> bytes:
+    """A program that opens such a socket, and exits with the error, or 0."""
+    return program(
+        bytes.fromhex("b829000000 48bf")
+        + struct.pack("<QBI", family, 0xbe, kind)
+        + bytes.fromhex("31d2 0f05 31ff 85c0 7904 f7d8 89c7 b83c000000 0f05"))
 
 
 def _write_layout(
