@@ -86,11 +86,20 @@ remove() {
   rm settings
 }
 
+# Ubuntu's AppArmor lets wg use no file outside /etc/wireguard, not even an
+# inherited one. So all its input and output goes through pipes.
+wg() {
+  said=$(command wg "$@" 2>&1) || { echo "wg $1: $said" >&2 && return 1; }
+  [ -z "$said" ] || echo "$said"
+}
+
 wireguard_up() {
-  need wg wireguard-tools
+  (unset -f wg && need wg wireguard-tools)
   if ! has_link "$wireguard" &&
     ! ip link add "$wireguard" type wireguard 2>/dev/null; then
     need wireguard-go wireguard-go
+    [ -c /dev/net/tun ] || fail "the kernel has neither WireGuard nor" \
+      "/dev/net/tun; load the module wireguard or tun"
     start wireguard-go wireguard-go -f "$wireguard"
     await wireguard-go wg show "$wireguard"
   fi
@@ -102,27 +111,65 @@ wireguard_up() {
   cp "$stored_key" key
   ip address replace "$source/32" dev "$wireguard"
   ip link set "$wireguard" mtu $((mtu + 50)) up
-  wg set "$wireguard" listen-port $((port + 1)) private-key key
-  wg pubkey <key
+  private=$(cat key)
+  echo "$private" | wg set "$wireguard" listen-port $((port + 1)) private-key /dev/stdin
+  echo "$private" | wg pubkey
+}
+
+# Runs an action with its own network and state. Its daemons end with it.
+rehearse() {
+  copy=$state/rehearsal.$1
+  rm -rf "$copy"
+  mkdir -p "$copy" /run/wireguard
+  cp "${0##*/}" "$copy"
+  [ ! -s key ] || cp key "$copy"
+  unshare --net --mount --pid --kill-child sh -ec \
+    'mount -t tmpfs sockets /run/wireguard; exec sh "$@"' \
+    sh "$copy/${0##*/}" "$@" >/dev/null
+  rm -r "$copy"
 }
 
 try_encryption() {
-  need wg wireguard-tools
-  if unshare --net ip link add trial type wireguard 2>/dev/null; then return; fi
-  need wireguard-go wireguard-go
-  unshare --net ip tuntap add trial mode tun 2>/dev/null ||
-    fail "the kernel has neither WireGuard nor /dev/net/tun; load the module" \
-      "wireguard or tun"
+  rehearse encrypt_alone
+  [ -e settings ] || return 0
+  load_settings
+  require_udp_port $((port + 1)) qwg
+}
+
+encrypt_alone() {
+  wireguard=trial source=192.0.2.1 port=4799 mtu=1370 stored_key=stored-key
+  wireguard_up
+}
+
+# The working network stays unless the new one comes up beside it.
+make_way() {
+  # The settings of "up", as load_settings names them.
+  new_port=$3 new_gateway=$5 new_wireguard=$7 gateway='' wireguard=none
+  [ ! -e settings ] || load_settings
+  [ "$new_gateway" = "$gateway" ] ||
+    ! ip -o -4 address show to "$new_gateway/32" | grep -q ' quorate' ||
+    fail "another agent of this machine has the address $new_gateway; run the" \
+      "cluster-network/remove.sh in its --runtime_dir, or reboot"
+  [ -e settings ] || return 0
+  require_udp_port "$new_port" "$2"
+  [ "$new_wireguard" = none ] || require_udp_port $((new_port + 1)) qwg
+  printf '%s\n' "$guard_rules" | rehearse up "$range" "$mtu" "$stored_key" "$@"
+  remove
+}
+
+# The port $1 is free, unless one of our own links, named $2..., may have it.
+require_udp_port() {
+  [ -n "$(ss -Hlnu "sport = :$1")" ] || return 0
+  ! ip -o link | grep -q "^[0-9]*: $2" || return 0
+  fail "a program has the UDP port $1, which the cluster network needs; stop the" \
+    "one that 'ss -lnup sport = $1' shows"
 }
 
 up() {
-  range=$1 mtu=$2 stored_key=$3
+  range=$1 mtu=$2 stored_key=$3 guard_rules=$(cat)
   shift 3
   if [ ! -e settings ] || [ "$(cut -d ' ' -f "1-$#" settings)" != "$*" ]; then
-    remove
-    ! ip -o -4 address show to "$5/32" | grep -q ' quorate' ||
-      fail "another agent of this machine has the address $5; run the" \
-        "cluster-network/remove.sh in its --runtime_dir, or reboot"
+    make_way "$@"
     # shellcheck disable=SC2016
     echo 'exec sh "$(dirname "$0")/host_network.sh" remove' >remove.sh
     echo "$*" >settings
@@ -131,7 +178,7 @@ up() {
   if ! runs guard; then
     [ -p guard.fifo ] || mkfifo guard.fifo
     # shellcheck disable=SC2016
-    start guard sh -c 'exec <>guard.fifo; echo "$0" >&0; exec nft -i' "$(cat)"
+    start guard sh -c 'exec <>guard.fifo; echo "$0" >&0; exec nft -i' "$guard_rules"
     await guard nft list table ip "${table}_guard"
   fi
   [ "$wireguard" = none ] || wireguard_up
@@ -487,9 +534,10 @@ listeners() {
 
 action=$1
 shift
-case $action in inspect | up | remove | try_encryption) ;; *) load_settings ;; esac
+case $action in inspect | up | remove | try_encryption | encrypt_alone) ;; *) load_settings ;; esac
 case $action in
-  inspect | up | remove | check | connections | firewall | try_encryption) "$action" "$@" ;;
+  inspect | up | remove | check | connections | firewall) "$action" "$@" ;;
+  try_encryption | encrypt_alone) "$action" ;;
   rules) write_rules "$@" ;;
   bridge_rules) bridge_rules ;;
   routes) exec ip -batch - ;;

@@ -1,5 +1,6 @@
 """The cluster network through upgrades, outages and mistakes in its setup."""
 
+import shutil
 import subprocess
 import time
 import unittest
@@ -111,10 +112,34 @@ class FaultsTest(unittest.TestCase):
         await_true("the launch fails", lambda: "with --cluster_network=" in str(
             net.call("GET", "/v2/apps/shop/web")["app"].get("lastTaskFailure")))
 
+    def confine_wg(self, refused="never"):
+        """Ubuntu's wg may use no file outside /etc/wireguard."""
+        tool = shutil.which("wg")
+        real = shutil.copy(tool, self.net.folder / "real-wg")
+        stand_in = self.net.folder / "wg"
+        stand_in.write_text(f"""#!/bin/sh
+            case "$*" in {refused}) echo refused by the test >&2; exit 1; esac
+            for each in "$@" /dev/stdout /dev/stderr; do
+              [ ! -f "$each" ] || {{ echo Permission denied >&2; exit 1; }}
+            done
+            [ "$1" != pubkey ] || [ -p /dev/stdin ] && exec {real} "$@"
+            """)
+        stand_in.chmod(0o755)
+        subprocess.run(["mount", "--bind", stand_in, tool], check=True)
+        self.addCleanup(subprocess.check_call, ["umount", "-l", tool])
+
+    def test_a_network_that_would_not_come_up_replaces_none(self):
+        net = self.start()
+        self.confine_wg(refused="set\\ qwg*")
+        net.master.restart(cluster_network_encryption="true")
+        self.await_status("refused by the test")
+        self.assertTrue(self.answers())
+
     def test_encryption_can_be_turned_on_under_running_tasks(self):
         net = self.start()
         self.on(1, "nft", BLOCK)
         self.assertFalse(self.answers())
+        self.confine_wg()
         net.master.restart(cluster_network_encryption="true")
         await_true("it answers through WireGuard", self.answers)
         self.await_status("network healthy 172.20.0.0/16, encrypted")
