@@ -16,6 +16,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <charconv>
 #include <climits>
 #include <csignal>
@@ -342,6 +343,30 @@ void StartSupervisor(const ForkPlan& plan, const char* const* argv) {
   _exit(plan.supervise(argc, argv));
 }
 
+// Network managers and editors replace the files in /etc. A guarded source may
+// be in a user's directory, so it is resolved only once.
+void AddKeptMounts(const ForkPlan& plan, const char** words) {
+  if (plan.isolation.runtime || (plan.new_namespaces & CLONE_NEWNS) == 0)
+    return;
+  int count = 0;
+  const std::vector<io::Mount>& all = plan.isolation.mounts;
+  for (auto it = all.begin(); it != all.end(); ++it) {
+    const io::Mount& each = *it;
+    const auto covers = [&](const io::Mount& later) {
+      return later.target == each.target || later.target == "/etc";
+    };
+    if (count == kMaxKeptMounts || std::any_of(it + 1, all.end(), covers) ||
+        (each.target != "/etc/hosts" && each.target != "/etc/hostname" &&
+         each.target != "/etc/resolv.conf") ||
+        each.source.find(io::kPathGuard) != std::string::npos)
+      continue;
+    if (count++ == 0) *words++ = kKeepOption;
+    *words++ = each.read_only ? "ro" : "rw";
+    *words++ = each.source.c_str();
+    *words++ = each.target.c_str();
+  }
+}
+
 [[noreturn]] void BecomeSupervisor(const ForkPlan& plan, pid_t child) {
   const std::string& pid_file = plan.isolation.pid_file;
   // ForkPlan's descriptors are all above the ones that are assigned here.
@@ -363,12 +388,11 @@ void StartSupervisor(const ForkPlan& plan, const char* const* argv) {
   if (!pid_file.empty()) ready &= dup2(plan.report, kSupervisorReportFd) >= 0;
   char pid[kPidTextBytes] = {};
   std::to_chars(pid, pid + sizeof(pid) - 1, child);
-  const char* argv[] = {kSupervisorName,
-                        logs ? plan.log_option.c_str() : kSupervisorName,
-                        pid,
-                        plan.command.exit_file.c_str(),
-                        pid_file.empty() ? nullptr : pid_file.c_str(),
-                        nullptr};
+  const char* argv[6 + 3 * kMaxKeptMounts] = {
+      kSupervisorName, logs ? plan.log_option.c_str() : kSupervisorName, pid,
+      plan.command.exit_file.c_str(),
+      pid_file.empty() ? nullptr : pid_file.c_str()};
+  if (pid_file.empty()) AddKeptMounts(plan, &argv[4]);
   if (ready) StartSupervisor(plan, argv + (logs ? 0 : 1));
   const int error = errno;
   kill(child, SIGKILL);

@@ -2,7 +2,7 @@
 // process:
 //
 //   mesos-containerizer [--logs=BYTES,FILES,UID,GID] CHILD_PID EXIT_FILE
-//   [PID_FILE]
+//   [PID_FILE | --keep {ro|rw SOURCE TARGET}...]
 //
 // It starts with all signals blocked, as a child subreaper, and as the parent
 // of CHILD_PID. With PID_FILE, that child is a container runtime which starts
@@ -11,6 +11,9 @@
 // When the main process ends, the supervisor kills its remaining descendants,
 // writes the wait status to EXIT_FILE in decimal, and ends in the same way.
 // After SIGTERM it waits for those descendants instead of killing them.
+//
+// With --keep, it mounts each SOURCE again in the container when the host has
+// replaced TARGET, since the kernel then removes the mount in all namespaces.
 //
 // With --logs, its descriptors 0 and 1 are the pipes to which the container
 // writes. It copies them to the files stdout and stderr in its working
@@ -27,6 +30,9 @@
 namespace quorate::prod {
 
 inline constexpr char kSupervisorName[] = "mesos-containerizer";
+
+inline constexpr char kKeepOption[] = "--keep";
+inline constexpr int kMaxKeptMounts = 8;
 
 // If open, a pidfd. The supervisor kills the container when that process ends.
 inline constexpr int kSupervisorOwnerFd = 3;

@@ -22,6 +22,7 @@
 #include <optional>
 #include <span>
 
+#include "prod/cmd/containerizer/kept_mounts.h"
 #include "prod/cmd/containerizer/log_pipes.h"
 #include "prod/cmd/containerizer/serve_forks.h"
 #include "prod/runtime/fork_request.h"
@@ -75,7 +76,8 @@ void KillChildren() {
 class Supervisor {
  public:
   // `logs` may be null.
-  Supervisor(pid_t child, LogPipes* logs) : main_(child), logs_(logs) {
+  Supervisor(pid_t child, LogPipes* logs, std::span<const char* const> kept)
+      : main_(child), logs_(logs) {
     // Checked first, because a new descriptor could take this number.
     if (fcntl(kSupervisorOwnerFd, F_GETFD) >= 0) owner_ = kSupervisorOwnerFd;
     sigset_t signals;
@@ -83,6 +85,7 @@ class Supervisor {
     sigaddset(&signals, SIGCHLD);
     sigaddset(&signals, SIGTERM);
     signals_ = signalfd(-1, &signals, SFD_NONBLOCK);
+    mounts_.emplace(child, kept);
   }
 
   // Waits until the runtime has handed the main process over.
@@ -143,8 +146,11 @@ class Supervisor {
     pollfd fds[] = {{signals_, POLLIN, 0},
                     {owner_, POLLIN, 0},
                     logs_ != nullptr ? logs_->input(0) : none,
-                    logs_ != nullptr ? logs_->input(1) : none};
-    poll(fds, 4, killing_ || signals_ < 0 ? kKillIntervalMs : -1);
+                    logs_ != nullptr ? logs_->input(1) : none,
+                    mounts_->changes()};
+    const bool repeats = killing_ || signals_ < 0 || mounts_->is_incomplete();
+    poll(fds, 5, repeats ? kKillIntervalMs : -1);
+    if (fds[4].revents != 0 || mounts_->is_incomplete()) mounts_->Restore();
     for (const int stream : {0, 1}) {
       if (fds[2 + stream].revents != 0) logs_->Copy(stream);
     }
@@ -155,6 +161,7 @@ class Supervisor {
 
   pid_t main_;
   LogPipes* const logs_;
+  std::optional<KeptMounts> mounts_;
   int owner_ = -1;
   int signals_ = -1;
   int status_ = kNoStatus;
@@ -202,6 +209,11 @@ int Supervise(int argc, const char* const* argv) {
     --argc;
     ++argv;
   }
+  std::span<const char* const> kept;
+  if (argc > 3 && std::strcmp(argv[3], kKeepOption) == 0) {
+    kept = {argv + 4, argv + argc};
+    argc = 3;
+  }
   if (argc < 3 || argc > 4 || ParsePid(argv[1]) == 0) {
     fprintf(stderr,
             "%s supervises one container. It is started by mesos-agent and "
@@ -209,7 +221,7 @@ int Supervise(int argc, const char* const* argv) {
             kSupervisorName);
     return EXIT_FAILURE;
   }
-  Supervisor supervisor(ParsePid(argv[1]), logs ? &*logs : nullptr);
+  Supervisor supervisor(ParsePid(argv[1]), logs ? &*logs : nullptr, kept);
   if (argc == 4) supervisor.AwaitRuntime(argv[3]);
   const int status = supervisor.Run();
   if (logs.has_value()) logs->Drain();

@@ -148,6 +148,44 @@ class Networks(unittest.TestCase):
             ).splitlines(),
         )
 
+    def test_a_task_keeps_its_name_server_when_the_host_replaces_the_file(self):
+        folder = AGENT.folder / "etc"
+        self.addCleanup(subprocess.check_call, ["umount", "-l", "/etc"])
+        subprocess.run(["sh", "-ec", f"""
+            mkdir {folder}; mount -t tmpfs none {folder}; cp -aT /etc {folder}
+            mount --move {folder} /etc; cd /etc
+            echo nameserver 127.0.0.53 >stub; ln -sf stub resolv.conf
+            """], check=True)
+        task = AGENT.launch(
+            "while sleep 0.1; do mv ask asked && cat /etc/resolv.conf >new "
+            "&& mv new seen; done",
+            container={"type": "MESOS", "network_infos": [{"name": "blue"}]})
+        AGENT.await_running(task)
+        sandbox = AGENT.sandbox(task)
+        for change in ("cp stub new; mv new stub",
+                       "cp stub new; mv new resolv.conf",
+                       "rm resolv.conf; sleep 0.3; ln -s stub resolv.conf"):
+            subprocess.run(["sh", "-ec", change], cwd="/etc", check=True)
+            (sandbox / "seen").write_text("")
+
+            def has_own_server():
+                (sandbox / "ask").touch()
+                return "10.88.0.53" in (sandbox / "seen").read_text()
+
+            await_true("it has its name server after " + change, has_own_server)
+            self.assertIn("127.0.0.53",
+                          pathlib.Path("/etc/resolv.conf").read_text())
+        self.assertEqual("TASK_KILLED", AGENT.kill(task).state)
+
+    def test_a_volume_replaces_a_name_file_for_good(self):
+        (AGENT.folder / "hosts").write_text("own")
+        self.assertEqual("own2", AGENT.output(
+            "sleep 1; cat /etc/hosts; grep -c ' /etc/hosts ' /proc/mounts",
+            container={"type": "MESOS", "network_infos": [{"name": "blue"}],
+                       "volumes": [{"container_path": "/etc/hosts",
+                                    "mode": "RO",
+                                    "host_path": f"{AGENT.folder}/hosts"}]}))
+
     def test_plugins_in_the_directory_that_fedora_uses(self):
         self.addCleanup(subprocess.check_call,
                         ["umount", "-Rl", "/usr/lib/cni", "/usr/libexec"])
