@@ -91,6 +91,18 @@ class ServicesTest(DevTest):
                                     container="", stubs={"bin/podman": "true"})
             self.assertEqual("enter ./dev " + command in calls, enters, system)
 
+    def test_the_container_gets_the_users_key_for_one_command(self):
+        stubs = {"bin/podman": "true",
+                 "bin/gpg": '[ "$3" != Mine ] || echo secret',
+                 ".devcontainer/enter.sh":
+                     'echo "$(cat "${2#*=}") $3 $4" >>calls'}
+        for key, calls in ("Mine", ["secret ./dev release"]), ("Other", []):
+            done, made = self.run_dev(
+                command="release --key=" + key, stubs=stubs,
+                system="trixie", container="")
+            self.assertEqual(made, calls)
+        self.assertIn("--quick-generate-key 'Other'", done.stderr)
+
 
 class UpTest(DevTest):
     USER = {"bin/id": "echo 1000",

@@ -30,6 +30,40 @@ needs_container() {
   esac && { command -v docker || command -v podman; } >/dev/null
 }
 
+# enter_container COMMAND ARGUMENT... The container has no keyring, so it gets a
+# copy of the user's --key, which keeps its passphrase, for this one command.
+enter_container() {
+  local word previous="" key="" copy
+  for word; do
+    case "$previous $word" in
+      *" --key="*) key=${word#--key=} ;;
+      "--key "*) key=$word ;;
+    esac
+    previous=$word
+  done
+  [ -n "$key" ] || exec .devcontainer/enter.sh ./dev "$@"
+  mkdir -p .cache
+  copy=$(mktemp .cache/key.XXXXXX)
+  # shellcheck disable=SC2064 # the variable is local
+  trap "rm -f $copy" EXIT
+  if ! gpg --export-secret-keys -- "$key" >"$copy" || [ ! -s "$copy" ]; then
+    die "GnuPG has no signing key '$key'; make one with" \
+      "gpg --quick-generate-key '$key' ed25519 sign never"
+  fi
+  .devcontainer/enter.sh env "QUORATE_KEY_COPY=$copy" ./dev "$@"
+}
+
+# Inside the container, imports that copy into a keyring in memory.
+import_key_copy() {
+  [ -n "${QUORATE_KEY_COPY:-}" ] || return 0
+  need package
+  GNUPGHOME=$(mktemp -d /dev/shm/keyring.XXXXXX)
+  GPG_TTY=$(tty) || GPG_TTY=""
+  export GNUPGHOME GPG_TTY
+  trap 'gpgconf --kill gpg-agent; rm -rf "$GNUPGHOME"' EXIT
+  gpg --batch --quiet --import "$QUORATE_KEY_COPY"
+}
+
 # packages GROUP...: the names in these groups of the list.
 packages() {
   awk -v groups=" $* " 'index(groups, " " $1 " ") && NF > 1 { print $2 }' \

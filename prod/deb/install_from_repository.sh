@@ -49,6 +49,18 @@ END
   done
 }
 
+# A new cloud server may be updating them itself, and apt does not wait for that
+# lock.
+update_lists() {
+  for _ in $(seq 120); do
+    said=$(LC_ALL=C apt-get -q update 2>&1) && echo "$said" && return
+    case $said in *"Could not get lock"*) ;; *) break ;; esac
+    echo "Waiting for another apt to update its lists."
+    sleep 5
+  done
+  die "apt-get update has failed: $said"
+}
+
 # Images and networks need the recommended packages. Changed settings stay.
 install_packages() {
   DEBIAN_FRONTEND=noninteractive apt-get -q install -y --install-recommends \
@@ -70,7 +82,7 @@ main() {
   umask 022
   check_repository "$url" "$@"
   write_source "$url" "$KEYRING" "$SOURCES"
-  apt-get -q update
+  update_lists
   install_packages "$@"
   echo
   echo "Quorate is installed. \`mesos init\` starts a cluster on this host, and"

@@ -54,8 +54,14 @@ class InstallationTest(unittest.TestCase):
                 host.run(script)
         self.assertEqual(host.run(APT_FILES), before)
 
-        for _ in range(2):
-            self.assertIn("Quorate is installed", host.run(command))
+        # A new cloud server updates its lists by itself.
+        self.assertIn("Waiting for another apt", host.run(f"""
+            perl -MFcntl -e 'open F, ">/var/lib/apt/lists/lock";
+              $lock = pack "s x30", F_WRLCK; fcntl F, F_SETLK, $lock or die;
+              sleep 1 until -e "/etc/apt/sources.list.d/quorate.list";
+              sleep 3' &
+            {command}"""))
+        self.assertIn("Quorate is installed", host.run(command))
         self.assertEqual(host.run("dpkg-query -Wf '${Version}' quorate-all"),
                          re.search(r"Version (\S+)", printed)[1])
         host.run("mesos init")
