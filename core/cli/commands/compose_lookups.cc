@@ -162,6 +162,17 @@ std::optional<marathon::ResolvedImage> NewerImageOf(
   return image->digest == running->digest ? std::nullopt : image;
 }
 
+LookupResult AskRegistry(Session& session, const std::string& group,
+                         const std::string& image) {
+  compose::App question(group + "/image");
+  question.image() = {image, /*force_pull=*/true};
+  const auto app = question.ToJson();
+  if (!app.ok()) return {image, "refused"};
+  return AwaitLookup(session, "/v2/quorate/images" + group, {{image, *app}},
+                     /*is_optional=*/true)
+      .front();
+}
+
 // A user may deploy without access to the masters, and then gets no warning.
 void WarnOfClosedUdpPorts(Session& session) {
   if (!session.HasMaster()) return;
@@ -222,18 +233,17 @@ void LookUpImages(Session& session, const std::string& group,
 
 std::string CurrentDigestOf(Session& session, const std::string& group,
                             const std::string& image) {
-  compose::App question(group + "/image");
-  question.image() = {image, /*force_pull=*/true};
-  const auto app = question.ToJson();
-  if (!app.ok()) return "";
-  const LookupResult result = AwaitLookup(session, "/v2/quorate/images" + group,
-                                          {{image, *app}}, /*is_optional=*/true)
-                                  .front();
+  const LookupResult result = AskRegistry(session, group, image);
   const auto found = marathon::DecodeResolvedImage(result.label);
   // An answer with a warning may come from an agent's cache.
   return found && result.state == "found" && result.message.empty()
              ? found->digest
              : "";
+}
+
+bool IsRefusedImage(Session& session, const std::string& group,
+                    const std::string& image) {
+  return AskRegistry(session, group, image).state == "refused";
 }
 
 void CheckImagesOfJobs(Session& session, std::vector<Definition>& definitions) {

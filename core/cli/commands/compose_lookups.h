@@ -26,6 +26,10 @@ void LookUpHostPaths(Session& session, const std::string& group,
 std::string CurrentDigestOf(Session& session, const std::string& group,
                             const std::string& image);
 
+// True only if the registry of `image` has answered that it gives none.
+bool IsRefusedImage(Session& session, const std::string& group,
+                    const std::string& image);
+
 // Adds a warning to each job whose image its registry refuses. It may still be
 // pushed before the job is due.
 void CheckImagesOfJobs(Session& session, std::vector<Definition>& definitions);

@@ -1,7 +1,9 @@
 #include "core/cli/commands/project_images.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/cli/commands/compose_lookups.h"
@@ -37,6 +39,25 @@ bool ProjectImages::uses_masters() const {
   return options_.registry == wire::kBuiltRegistry;
 }
 
+const std::vector<compose::BuildSources::LocalImage>& ProjectImages::LocalBases(
+    const std::string& repository) {
+  const auto [entry, is_new] = local_bases_.try_emplace(repository);
+  const compose::Build& build = builds_.at(repository);
+  if (!is_new || sources_ == nullptr || build.outside_images.empty())
+    return entry->second;
+  for (const auto& image : sources_->LocalImages(builder_, build)) {
+    if (compose::MayUseImage(build, image.name) &&
+        (image.digest.empty() ||
+         CurrentDigestOf(session_, GroupOfRepository(repository),
+                         image.name + "@" + image.digest)
+             .empty()))
+      entry->second.push_back(image);
+  }
+  std::ranges::sort(entry->second, {},
+                    &compose::BuildSources::LocalImage::name);
+  return entry->second;
+}
+
 std::string ProjectImages::Fingerprint(const std::string& repository) {
   if (sources_ == nullptr || inexact_.contains(repository)) return "";
   compose::Build build = builds_.at(repository);
@@ -44,6 +65,8 @@ std::string ProjectImages::Fingerprint(const std::string& repository) {
     if (unpublished_.contains(image)) return "";
   }
   std::string bases;
+  for (const auto& image : LocalBases(repository))
+    absl::StrAppend(&bases, image.name, "=", image.id, " ");
   // With `pull: true`, a base image counts by its digest.
   if (std::erase(build.flags, "--pull=true") > 0) {
     const auto images = compose::PulledImagesOf(build);
@@ -96,6 +119,48 @@ std::string ProjectImages::DeployedPlatform(
   return platform;
 }
 
+absl::Status ProjectImages::ReadPullSettings(const std::string& repository) {
+  if (pull_settings_) return absl::OkStatus();
+  json::Value::Object settings;
+  if (sources_ != nullptr && (uses_masters() || session_.HasMaster())) {
+    const std::string target = "/images" + GroupOfRepository(repository);
+    // A build for another registry does not otherwise need the masters.
+    const auto text = uses_masters() ? ReadThroughFailover(session_, target)
+                                     : session_.Master({.target = target});
+    // Masters of 3.3 refuse the request, and the upload reports other refusals.
+    if (uses_masters() && absl::IsUnavailable(text.status()))
+      return text.status();
+    ASSIGN_OR_RETURN(const json::Value all, json::Parse(text.value_or("{}")));
+    settings = all.members();
+  }
+  if (sources_ != nullptr) {
+    for (const auto& [key, value] : sources_->PullSettingsOfHost())
+      settings[key] = json::Value(value);
+  }
+  pull_settings_ = json::Value(std::move(settings));
+  return absl::OkStatus();
+}
+
+void ProjectImages::QualifyShortNames(const std::string& repository,
+                                      compose::Build& build) {
+  const std::string registry = compose::DefaultRegistryOf(*pull_settings_);
+  if (registry.empty() || avoids_default_registry_) return;
+  for (const std::string& image : compose::ShortNamesOf(build)) {
+    const std::string full = absl::StrCat(registry, "/", image);
+    const auto is_it = [&](const auto& local) {
+      return local.name == image || local.name == image + ":latest";
+    };
+    if (std::ranges::any_of(LocalBases(repository), is_it) ||
+        IsRefusedImage(session_, GroupOfRepository(repository), full))
+      continue;
+    session_.Progress(
+        Printable(absl::StrCat("the base ", image, " is ", full)));
+    build.flags.push_back(
+        absl::StrCat("--build-context=", image, "=docker-image://", full));
+    default_registry_ = registry;
+  }
+}
+
 absl::StatusOr<compose::Build> ProjectImages::Prepare(
     const std::string& repository) {
   compose::Build build = builds_.at(repository);
@@ -105,19 +170,19 @@ absl::StatusOr<compose::Build> ProjectImages::Prepare(
     RETURN_IF_ERROR(
         session_.shell().BuildAndExport(builder_, base, first).status());
   }
-  if (!pull_settings_ && sources_ != nullptr && uses_masters()) {
-    const auto text = ReadThroughFailover(
-        session_, "/images" + GroupOfRepository(repository));
-    // Masters of 3.3 refuse the request, and the upload reports other refusals.
-    if (absl::IsUnavailable(text.status())) return text.status();
-    ASSIGN_OR_RETURN(pull_settings_, json::Parse(text.value_or("{}")));
-  }
-  ApplyPullSettings(pull_settings_.value_or(json::Value()), build);
+  RETURN_IF_ERROR(ReadPullSettings(repository));
+  ApplyPullSettings(*pull_settings_, build);
+  // One with a digest may be in a registry that only this user can read.
+  const bool has_local_bases = std::ranges::any_of(
+      LocalBases(repository),
+      [](const auto& image) { return image.digest.empty(); });
+  QualifyShortNames(repository, build);
   if (!build.host_platform.empty())
     build.flags.push_back("--platform=" + build.host_platform);
   build.host_platform = DeployedPlatform(repository);
   // No registry has the bases that are built here.
-  if (options_.pull && build.bases.empty() && !Fingerprint(repository).empty())
+  if (options_.pull && build.bases.empty() && !has_local_bases &&
+      !Fingerprint(repository).empty())
     build.flags.emplace_back("--pull=true");
   build.is_first = in_builder_.empty();
   in_builder_.insert(repository);
@@ -198,6 +263,17 @@ std::string ProjectImages::Provide(const std::string& repository) {
   // A needless build would replace the instances, so an outage causes none.
   if (is_new && !absl::IsUnavailable(image.status()))
     image = Build(repository, fingerprint);
+  // That registry may be open only to the hosts.
+  if (!image.ok() && !options_.is_followed_commit &&
+      !default_registry_.empty() &&
+      absl::StrContains(image.status().message(), default_registry_) &&
+      !std::exchange(avoids_default_registry_, true)) {
+    session_.Note(Printable(absl::StrCat(
+        "warning: this machine cannot pull from ", default_registry_,
+        ", so the builder's own meaning of short names applies")));
+    in_builder_.clear();
+    image = Build(repository, fingerprint);
+  }
   if (!image.ok())
     session_.Because(client::CausesOf(image.status()))
         .Fail(absl::StrCat("cannot build ", repository, ": ",

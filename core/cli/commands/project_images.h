@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "core/cli/commands/session.h"
 #include "core/cli/compose/build_sources.h"
@@ -40,6 +41,12 @@ class ProjectImages {
   // The deployed image, if it has these sources and is still in its registry.
   absl::StatusOr<std::string> FindDeployed(const std::string& repository,
                                            const std::string& fingerprint);
+  // The build's bases that no registry is known to have.
+  const std::vector<compose::BuildSources::LocalImage>& LocalBases(
+      const std::string& repository);
+  absl::Status ReadPullSettings(const std::string& repository);
+  // Leads short names to the agents' --docker_registry, if that has them.
+  void QualifyShortNames(const std::string& repository, compose::Build& build);
   // Also builds the bases that the builder does not have yet.
   absl::StatusOr<compose::Build> Prepare(const std::string& repository);
   absl::StatusOr<std::string> Find(const std::string& repository,
@@ -53,6 +60,10 @@ class ProjectImages {
   const std::map<std::string, compose::Build> builds_;  // By repository.
   const std::shared_ptr<compose::BuildSources> sources_;
   std::set<std::string> unpublished_;
+  std::map<std::string, std::vector<compose::BuildSources::LocalImage>>
+      local_bases_;               // By repository.
+  std::string default_registry_;  // Set once a short name has been led there.
+  bool avoids_default_registry_ = false;
   std::map<std::string, std::string> records_;
   std::set<std::string>
       inexact_;  // Those whose fingerprints have proved wrong.

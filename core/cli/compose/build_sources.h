@@ -3,12 +3,14 @@
 // built.
 //
 // As in Docker's cache, the values of secrets, the times of files, and what a
-// RUN downloads are left out. A base image counts by its name, as `image` does.
+// RUN downloads are left out. A base image counts by its name, as `image` does,
+// unless it exists only in the builder.
 
 #ifndef QUORATE_CORE_CLI_COMPOSE_BUILD_SOURCES_H_
 #define QUORATE_CORE_CLI_COMPOSE_BUILD_SOURCES_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -42,6 +44,21 @@ class BuildSources {
       const std::string& /*builder*/) {
     return {};
   }
+
+  struct LocalImage {
+    std::string name;  // With its tag.
+    std::string id;
+    // If it is set, only a registry can tell whether the image was pulled.
+    std::string digest = {};
+  };
+  // The images that may exist only in the builder that would run `build`.
+  virtual std::vector<LocalImage> LocalImages(const std::string& /*builder*/,
+                                              const Build& /*build*/) {
+    return {};
+  }
+  // What this host's agent has in place of the cluster's settings, under the
+  // keys of a master's GET /images/*.
+  virtual std::map<std::string, std::string> PullSettingsOfHost() { return {}; }
 };
 
 // Returns 40 hexadecimal digits, or nothing if only the builder can tell what

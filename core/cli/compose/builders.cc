@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/cli/compose/build_sources.h"
 #include "core/cli/compose/dockerfile.h"
 #include "core/cli/compose/names.h"
 #include "core/json/copy.h"
@@ -26,6 +27,33 @@ int BuilderVersion(absl::string_view text) {
                  absl::SimpleAtoi(Cut(rest, ".").first, &minor)
              ? major * 100 + minor
              : 0;
+}
+
+// What buildah says about flags, mounts, substitutions and here-documents that
+// are newer than itself. It panics at a mount option without a value.
+bool RejectsSyntax(absl::string_view errors) {
+  for (const char* text :
+       {" only supports the ", "Unknown instruction", "Error parsing chmod",
+        "flag provided but not defined", "resolving mountpoints",
+        " in substitution", "Unsupported modifier", "imagebuildah.(*"}) {
+    if (absl::StrContains(errors, text)) return true;
+  }
+  return false;
+}
+
+std::string HostOfRegistry(absl::string_view url) {
+  url = absl::StripSuffix(absl::StripAsciiWhitespace(url), "/");
+  return absl::AsciiStrToLower(url.substr(url.rfind('/') + 1));
+}
+
+std::string WithoutTag(const std::string& image) {
+  return image.substr(0, image.find(':', image.rfind('/') + 1));
+}
+
+// Also for a build on other builds, whose images are then among them.
+std::optional<std::set<std::string>> NamedImagesOf(Build build) {
+  build.bases.clear();
+  return PulledImagesOf(build);
 }
 
 }  // namespace
@@ -57,11 +85,13 @@ bool PrefersDocker(const Build& build, const Builders& builders) {
          (builders.buildah.empty() || !LackedFeatures(build, builders).empty());
 }
 
-std::string AdviceOnBuildah(const Build& build, const Builders& builders) {
+std::string AdviceOnBuildah(const Build& build, const Builders& builders,
+                            absl::string_view errors) {
   const std::string lacked = LackedFeatures(build, builders);
-  if (lacked.empty()) return "";
+  if (lacked.empty() && !RejectsSyntax(errors)) return "";
   return absl::StrCat(
-      "\nThis buildah cannot build ", lacked,
+      lacked.empty() ? "\nThat syntax may be newer than this buildah"
+                     : "\nThis buildah cannot build " + lacked,
       ". Change the Dockerfile, or install Docker 23 or later with buildx",
       builders.place == Builders::Place::kUser ? ", and use --builder=docker"
                                                : " on all hosts",
@@ -97,21 +127,62 @@ void ApplyPullSettings(const json::Value& settings, Build& build) {
   }
   build.logins = json::ToText(
       json::Value(json::Value::Object{{"auths", json::Value(logins)}}));
-  for (absl::string_view url :
-       absl::StrSplit(settings["insecure"].AsString(), absl::ByAnyChar(", "),
-                      absl::SkipEmpty())) {
-    url = absl::StripSuffix(url, "/");
-    build.insecure_registries.insert(
-        absl::AsciiStrToLower(url.substr(url.rfind('/') + 1)));
-  }
+  for (const absl::string_view url :
+       absl::StrSplit(settings["insecure"].AsString(), absl::ByAnyChar(", \n"),
+                      absl::SkipEmpty()))
+    build.insecure_registries.insert(HostOfRegistry(url));
+  const std::string registry = DefaultRegistryOf(settings);
+  if (absl::StartsWith(settings["registry"].AsString(), "http://"))
+    build.insecure_registries.insert(registry);
+  std::set<std::string> images = build.outside_images;
+  images.insert(registry);
   // Docker and the agents need no TLS on loopback either.
-  for (const std::string& image : build.outside_images) {
+  for (const std::string& image : images) {
     const std::string host = Cut(image, "/").first;
     const auto [name, port] = Cut(host, ":");
     if (int number = 0; IsOneOf(name, {"localhost", "127.0.0.1"}) &&
                         absl::SimpleAtoi(port, &number))
       build.insecure_registries.insert(host);
   }
+}
+
+Variables ProxiesIn(absl::string_view file) {
+  Variables proxies;
+  for (const absl::string_view line : absl::StrSplit(file, '\n')) {
+    auto [name, value] = Cut(absl::StripAsciiWhitespace(line), "=");
+    std::erase_if(value, [](char c) { return c == '"' || c == '\''; });
+    if (IsOneOf(absl::AsciiStrToLower(name),
+                {"http_proxy", "https_proxy", "all_proxy", "no_proxy"}))
+      proxies[name] = value;
+  }
+  return proxies;
+}
+
+std::string DefaultRegistryOf(const json::Value& settings) {
+  const std::string host = HostOfRegistry(settings["registry"].AsString());
+  return IsOneOf(host, {"docker.io", "index.docker.io", "registry-1.docker.io"})
+             ? ""
+             : host;
+}
+
+std::vector<std::string> ShortNamesOf(const Build& build) {
+  std::vector<std::string> names;
+  for (const std::string& image :
+       NamedImagesOf(build).value_or(std::set<std::string>())) {
+    const auto [first, rest] = Cut(image, "/");
+    if ((rest.empty() ||
+         (first != "localhost" && first.find_first_of(".:") == first.npos)) &&
+        build.outside_images.contains(WithoutTag(Cut(image, "@").first)))
+      names.push_back(image);
+  }
+  return names;
+}
+
+bool MayUseImage(const Build& build, const std::string& image) {
+  const auto named = NamedImagesOf(build);
+  return build.outside_images.contains(WithoutTag(image)) &&
+         (!named || named->contains(image) ||
+          (image.ends_with(":latest") && named->contains(WithoutTag(image))));
 }
 
 std::string RegistriesForBuild(const Build& build,

@@ -29,8 +29,9 @@ std::string LackedFeatures(const Build& build, const Builders& builders);
 // Without Docker, buildah is tried anyway: the feature may be in an unused
 // stage.
 bool PrefersDocker(const Build& build, const Builders& builders);
-// What to add to the error of a buildah that has failed, or "".
-std::string AdviceOnBuildah(const Build& build, const Builders& builders);
+// What to add to the `errors` of a buildah that has failed, or "".
+std::string AdviceOnBuildah(const Build& build, const Builders& builders,
+                            absl::string_view errors = "");
 
 // The flags of `PROGRAM build`. `machine` is as from `uname -m`.
 std::vector<std::string> FlagsOfBuild(const Build& build, bool is_buildah,
@@ -38,6 +39,15 @@ std::vector<std::string> FlagsOfBuild(const Build& build, bool is_buildah,
 
 // Sets the logins and the insecure registries from a master's GET /images/*.
 void ApplyPullSettings(const json::Value& settings, Build& build);
+
+// The variables of proxies in a systemd environment file.
+Variables ProxiesIn(absl::string_view file);
+// The HOST[:PORT] that has the place of Docker Hub in those settings, or "".
+std::string DefaultRegistryOf(const json::Value& settings);
+// The images that the Dockerfile takes from no named registry or other build.
+std::vector<std::string> ShortNamesOf(const Build& build);
+// `image` has a tag.
+bool MayUseImage(const Build& build, const std::string& image);
 
 // Adds to a host's registries.conf what makes FROM mean the same as `image`.
 // The host's own search list, mirrors and aliases take precedence.

@@ -180,6 +180,31 @@ TEST(Builders, PullAsTheAgentsDo) {
               HasSubstr("\"b.test\"\ninsecure"));
 }
 
+TEST(Builders, KnowWhichImagesAreLocalOrOfTheDefaultRegistry) {
+  Build build = BuildOfText(
+      "FROM base\nFROM go:1\nFROM a.test/b\nFROM own\nWORKDIR other");
+  build.outside_images = {"base", "go", "a.test/b", "other"};
+  EXPECT_THAT(ShortNamesOf(build), ElementsAre("base", "go:1"));
+  for (const char* image : {"base:latest", "go:1", "a.test/b:latest"})
+    EXPECT_TRUE(MayUseImage(build, image)) << image;
+  for (const char* image : {"go:2", "own:latest", "other:latest"})
+    EXPECT_FALSE(MayUseImage(build, image)) << image;
+  const auto settings = json::Parse(R"({"registry": "http://R.test:1/"})");
+  EXPECT_EQ(DefaultRegistryOf(*settings), "r.test:1");
+  ApplyPullSettings(*settings, build);
+  EXPECT_THAT(build.insecure_registries, ElementsAre("r.test:1"));
+}
+
+TEST(Builders, NameDockerWhenBuildahRejectsAnySyntax) {
+  for (const char* error :
+       {"RUN only supports the --mount flag", "Error parsing chmod u+x",
+        "resolving mountpoints for container \"c\": size: invalid mount option",
+        "flag provided but not defined: -start-interval",
+        "Missing ':' in substitution: ${A#b}"})
+    EXPECT_THAT(AdviceOnBuildah({}, {}, error), HasSubstr("--builder=docker"));
+  EXPECT_EQ(AdviceOnBuildah({}, {}, "subprocess exited with status 3"), "");
+}
+
 TEST(ComposeBuild, HasItsSecretsAndTheFeaturesOfItsBases) {
   MemoryFiles files;
   files["/p/.env"] = "TOKEN=word";

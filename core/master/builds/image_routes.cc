@@ -86,8 +86,8 @@ ImageRoutes::ImageRoutes(Context& context, Dispatch& dispatch,
       "previous part, and the last part has the blob's `digest`.",
       &ImageRoutes::OnWrite);
   dispatch.AddRoute({"GET", "/images/*", Scope::kLeader,
-                     "Tells a project's follower how to pull base images. "
-                     "Anyone else gets an empty object."},
+                     "Tells a build how to pull base images. Only the "
+                     "project's follower gets the logins."},
                     std::bind_front(&ImageRoutes::OnPulls, this));
   add("POST", "/images", "Another master names the images to keep.",
       &ImageRoutes::OnList);
@@ -271,9 +271,16 @@ void ImageRoutes::OnPulls(http::Request request, http::Responder responder) {
   const std::string id = request.path.substr(request.path.find("/images") + 7);
   const rights::Caller caller(context_.accounts->rules(), request.principal);
   const std::string follower = caller.FollowerOf(id);
-  if (context_.accounts->rules() == nullptr || request.principal != follower)
-    return responder.Send(ObjectAnswer({}));
   const registry::RegistryState& state = context_.registry->state();
+  json::Value::Object answer;
+  for (const auto& [name, value] : StoredSettings(state)) {
+    if (name == "agent.docker_registry")
+      answer["registry"] = json::Value(value);
+    if (name == "agent.insecure_registries")
+      answer["insecure"] = json::Value(value);
+  }
+  if (context_.accounts->rules() == nullptr || request.principal != follower)
+    return responder.Send(ObjectAnswer(answer));
   auto logins =
       RegistryLoginsOf(state, follower.substr(follower.find('/') + 1));
   rights::Demands root;
@@ -286,10 +293,8 @@ void ImageRoutes::OnPulls(http::Request request, http::Responder responder) {
     LOG_IF(WARNING, !login.ok()) << login.status().message();
     if (login.ok()) opened[host] = *login;
   }
-  responder.Send(ObjectAnswer(
-      {{"logins", json::Value(opened)},
-       {"insecure",
-        json::Value(StoredSettings(state)["agent.insecure_registries"])}}));
+  answer["logins"] = json::Value(opened);
+  responder.Send(ObjectAnswer(answer));
 }
 
 void ImageRoutes::OnList(http::Request request, http::Responder responder) {

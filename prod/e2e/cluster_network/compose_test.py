@@ -3,6 +3,7 @@
 import json
 import os
 import shutil
+import subprocess
 import unittest
 
 from prod.e2e.cluster_network.fixture import NetworkCluster
@@ -293,6 +294,42 @@ secrets: {key: {file: notes/a}}
         mesos(deploy)
         self.assertIn("BASE=moved", mesos("exec app env"))
         mesos("delete --group kept")
+
+    def test_a_base_that_only_the_builder_has_counts_by_its_id(self):
+        self.enter("local", "  app: {<<: *common, build: .}\n")
+        shutil.copy("/bin/busybox", self.folder)
+        self.write("Dockerfile", 'FROM mybase\nCMD ["/busybox","sleep","600"]')
+        deploy = f"deploy . --registry={self.registry.address}"
+        for word in "first", "second":
+            self.write("Base", f"FROM scratch\nCOPY busybox /\nENV WORD={word}")
+            subprocess.run(
+                ["buildah", "build", "-q", "-f", "Base", "-t", "mybase", "."],
+                cwd=self.folder, env=os.environ | self.variables, check=True)
+            self.mesos(deploy)
+            self.assertIn(word, self.mesos("exec app /busybox env"))
+            self.assertNotIn("build and push", self.mesos(deploy))
+
+        # With containerd's store, Docker lists a digest for every image.
+        image = self.net.call("GET", "/v2/apps/local/app")[
+            "app"]["container"]["docker"]["image"]
+        name, digest = image.split("@")
+        self.write("Dockerfile", f"FROM {name}")
+        self.write("docker", f"""#!/bin/sh
+            case $1 in
+              info) echo '[[driver-type io.containerd.snapshotter.v1]]' ;;
+              images) echo {name}:latest $BASE $BASE ;;
+              push) echo v: digest: {digest} size: 1 ;;
+            esac""")
+        (self.folder / "docker").chmod(0o755)
+        for base, builds in (("sha256:" + "1" * 64, True),
+                             ("sha256:" + "1" * 64, False),
+                             ("sha256:" + "2" * 64, True), (digest, True),
+                             (digest, False)):
+            said = self.mesos.but(BASE=base)(deploy + " --builder=./docker")
+            self.assertEqual("build and push" in said, builds, said)
+        self.write("Dockerfile", "FROM mybase\nCOPY --chmod=u+x busybox /")
+        self.assertIn("--builder=docker", self.mesos(deploy, status=1))
+        self.mesos("delete --group local")
 
     def test_an_image_is_built_pushed_and_deployed_by_its_digest(self):
         self.enter("made", "  app: {<<: *common, build: {args: [WORD]}}\n")

@@ -15,7 +15,8 @@ exec 3<&0 </dev/null
 export REGISTRY_AUTH_FILE=/proc/1/fd/3
 # A step that was killed has left its empty cgroups.
 for each in "$STORE"/runc/*; do
-  [ ! -d "$each" ] || runc --root="$STORE/runc" delete "${each##*/}" ||
+  [ ! -d "$each" ] ||
+    "${BUILDAH_RUNTIME:-runc}" --root="$STORE/runc" delete "${each##*/}" ||
     rm -r "$each"
 done
 ("$@" 3<&-)
@@ -39,6 +40,12 @@ export DOCKER_CONFIG=/run/docker/client DOCKER_HOST=unix:///run/docker/socket
 mkdir $DOCKER_CONFIG
 ln -s /proc/1/fd/3 $DOCKER_CONFIG/config.json
 printf %s "$DAEMON_JSON" >/run/docker/daemon.json
+# The daemon trusts the authorities of the agents, beside those of Docker.
+mkdir -p /etc/docker /run/docker/etc/certs.d
+for each in /etc/docker/certs.d /etc/containers/certs.d; do
+  [ ! -d $each ] || cp -RL $each /run/docker/etc
+done
+mount --bind /run/docker/etc /etc/docker
 
 root=/sys/fs/cgroup
 limit() { mkdir -p "$root/$1/$CGROUP"; echo "$3" >"$root/$1/$CGROUP/$2"; }

@@ -17,6 +17,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -109,6 +111,48 @@ std::string AskBuildTool(EventLoop& loop, BuilderWords words) {
   return result.status.ok() ? result.output : "";
 }
 
+// Returns the program that builds `build`, and describes the candidates.
+std::string ChooseBuilder(EventLoop& loop, const std::string& named,
+                          const compose::Build& build,
+                          compose::Builders& builders) {
+  using Place = compose::Builders::Place;
+  const bool is_follower = !BuildVariable("QUORATE_BUILDAH_STORE").empty();
+  if (is_follower)
+    builders.place = BuildVariable("QUORATE_BUILD_CONFINED").empty()
+                         ? Place::kFollower
+                         : Place::kConfinedFollower;
+  const std::string tool = named.empty() ? "buildah" : named;
+  const bool exists = FindTool(tool).ok();
+  if (IsLikeBuildah(tool) && !build.features.empty())
+    builders.buildah = AskBuildTool(loop, {tool, "--version"});
+  if (named.empty() && builders.place != Place::kConfinedFollower &&
+      (!exists || !LackedFeatures(build, builders).empty()) &&
+      !AskBuildTool(loop, {"docker", "buildx", "version"}).empty()) {
+    builders.docker =
+        is_follower ? AskBuildTool(loop, {"dockerd", "--version"})
+                    : AskBuildTool(loop, {"docker", "version",
+                                          "--format={{.Server.Version}}"});
+  }
+  const bool needs_docker = named.empty() && !exists && !is_follower;
+  return PrefersDocker(build, builders) || needs_docker ? "docker" : tool;
+}
+
+// Adds the logins and the credential helpers of the agent's --docker_config to
+// the Docker configuration `stored`, whose own logins take precedence.
+std::string WithLoginsOfHost(const std::string& stored) {
+  std::string text = AgentFlagOfHost("docker_config");
+  if (text.starts_with("file://"))
+    text = OptionalFile(compose::Cut(text, "://").second);
+  const json::Value host = json::Parse(text).value_or(json::Value());
+  json::Value::Object logins =
+      json::Parse(stored).value_or(json::Value())["auths"].members();
+  json::Value::Object helpers = host["credHelpers"].members();
+  for (const auto& [registry, login] : logins) helpers.erase(registry);
+  logins.insert(host["auths"].members().begin(), host["auths"].members().end());
+  return json::ToText(json::Value(json::Value::Object{
+      {"auths", json::Value(logins)}, {"credHelpers", json::Value(helpers)}}));
+}
+
 absl::StatusOr<cli::commands::ExportedImage> OpenImage(
     const std::string& directory) {
   const auto files = std::make_shared<std::map<std::string, UniqueFd>>();
@@ -168,7 +212,7 @@ class ImageBuild {
     return {result.status.code(),
             absl::StrCat(result.status.message(),
                          compose::BaseName(tool_) == "buildah"
-                             ? AdviceOnBuildah(build_, builders_)
+                             ? AdviceOnBuildah(build_, builders_, result.errors)
                              : "")};
   }
 
@@ -220,8 +264,6 @@ class ImageBuild {
   }
 
  private:
-  using Place = compose::Builders::Place;
-
   bool is_follower() const { return !store_.empty(); }
   bool is_buildah() const { return IsLikeBuildah(tool_); }
   std::string archive() const { return scratch_ + "/image.tar"; }
@@ -255,25 +297,7 @@ class ImageBuild {
   }
 
   absl::Status ChooseTool(const std::string& named) {
-    if (is_follower())
-      builders_.place = BuildVariable("QUORATE_BUILD_CONFINED").empty()
-                            ? Place::kFollower
-                            : Place::kConfinedFollower;
-    tool_ = named.empty() ? "buildah" : named;
-    const bool exists = FindTool(tool_).ok();
-    if (is_buildah() && !build_.features.empty())
-      builders_.buildah = AskBuildTool(loop_, {tool_, "--version"});
-    if (named.empty() && builders_.place != Place::kConfinedFollower &&
-        (!exists || !LackedFeatures(build_, builders_).empty()) &&
-        !AskBuildTool(loop_, {"docker", "buildx", "version"}).empty()) {
-      builders_.docker =
-          is_follower() ? AskBuildTool(loop_, {"dockerd", "--version"})
-                        : AskBuildTool(loop_, {"docker", "version",
-                                               "--format={{.Server.Version}}"});
-    }
-    if (PrefersDocker(build_, builders_) ||
-        (named.empty() && !exists && !is_follower()))
-      tool_ = "docker";
+    tool_ = ChooseBuilder(loop_, named, build_, builders_);
     if (FindTool(tool_).ok()) return absl::OkStatus();
     return absl::NotFoundError(is_follower()
                                    ? "install the package buildah on all hosts"
@@ -334,6 +358,7 @@ class ImageBuild {
     BuilderWords words = With({"build", "--tag=" + repository_});
     if (is_follower() && is_buildah()) {
       words.push_back("--runtime-flag=root=" + store_ + "/runc");
+      words.emplace_back("--http-proxy=false");  // That is only for pulls.
       KeepHardLimits(words);
     }
     const std::string limits = BuildVariable("QUORATE_BUILD_FLAGS");
@@ -356,12 +381,15 @@ class ImageBuild {
     if (!is_follower())
       return ToolCall{.arguments = words, .input = build_.input};
     variables_["STORE"] = store_;
+    variables_.merge(compose::ProxiesIn(BuildVariable(
+        "QUORATE_HOST_PROXIES", OptionalFile("/etc/default/quorate"))));
     if (!is_buildah()) DescribeDaemon();
     words.insert(words.begin(),
                  {"unshare", "--pid", "--kill-child", "--mount-proc", "sh",
                   "-ec", is_buildah() ? kBuildahScript : kDockerScript, "sh"});
+    // A confined follower does not see that file.
     return ToolCall{.arguments = words,
-                    .input = build_.logins.empty() ? "{}" : build_.logins};
+                    .input = WithLoginsOfHost(build_.logins)};
   }
 
   // Of the host's Docker, only its way to the registries applies.
@@ -437,21 +465,51 @@ absl::StatusOr<std::string> BuildAndPush(EventLoop& loop,
   return image.Push();
 }
 
+std::string AgentFlagOfHost(const std::string& name) {
+  return std::string(
+      absl::StripAsciiWhitespace(OptionalFile("/etc/mesos-agent/" + name)));
+}
+
+// buildah names what it has built "localhost/NAME". Docker's classic store has
+// no digest for such an image, but containerd's has one for every image.
+std::vector<compose::BuildSources::LocalImage> ListLocalImages(
+    EventLoop& loop, const std::string& builder, const compose::Build& build) {
+  std::vector<compose::BuildSources::LocalImage> images;
+  if (!BuildVariable("QUORATE_BUILDAH_STORE").empty()) return images;
+  compose::Builders builders;
+  const std::string tool = ChooseBuilder(loop, builder, build, builders);
+  const bool has_containerd =
+      !IsLikeBuildah(tool) &&
+      absl::StrContains(
+          AskBuildTool(loop, {tool, "info", "--format={{.DriverStatus}}"}),
+          "io.containerd");
+  const std::string list = AskBuildTool(
+      loop, {tool, "images", "--digests", "--no-trunc",
+             compose::BaseName(tool) == "buildah"
+                 ? "--format={{.Name}}:{{.Tag}} {{.ID}} -"
+                 : "--format={{.Repository}}:{{.Tag}} {{.ID}} {{.Digest}}"});
+  for (const absl::string_view line : absl::StrSplit(list, '\n')) {
+    const std::vector<std::string> words =
+        absl::StrSplit(line, absl::ByAnyChar(" \t"), absl::SkipEmpty());
+    if (words.size() != 3) continue;
+    absl::string_view name = words[0];
+    if (absl::ConsumePrefix(&name, "localhost/"))
+      images.push_back({std::string(name), words[1]});
+    if (name != words[0] || words[2] == "<none>") {
+      images.push_back({words[0], words[1]});
+    } else if (has_containerd) {
+      images.push_back({words[0], words[1], words[2]});
+    }
+  }
+  return images;
+}
+
 std::set<std::string> ListUnpublishedImages(EventLoop& loop,
                                             const std::string& builder) {
   std::set<std::string> names;
-  if (!BuildVariable("QUORATE_BUILDAH_STORE").empty()) return names;
-  std::string tool = builder;
-  if (tool.empty()) tool = FindTool("buildah").ok() ? "buildah" : "docker";
-  const std::string list =
-      AskBuildTool(loop, {tool, "images", "--digests",
-                          compose::BaseName(tool) == "buildah"
-                              ? "--format={{.Name}}"
-                              : "--format={{.Repository}} {{.Digest}}"});
-  for (const absl::string_view line : absl::StrSplit(list, '\n')) {
-    const auto [name, digest] = compose::Cut(line, " ");
-    if (digest == "<none>" || name.starts_with("localhost/"))
-      names.insert({name, std::string(absl::StripPrefix(name, "localhost/"))});
+  for (const auto& image : ListLocalImages(loop, builder, {})) {
+    if (image.digest.empty())
+      names.insert(image.name.substr(0, image.name.rfind(':')));
   }
   return names;
 }

@@ -5,9 +5,11 @@
 
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/cli/commands/shell.h"
+#include "core/cli/compose/build_sources.h"
 #include "core/cli/compose/translate.h"
 #include "prod/event_loop.h"
 
@@ -25,7 +27,14 @@ absl::StatusOr<cli::commands::ExportedImage> BuildAndExport(
     EventLoop& loop, const std::string& builder, const std::string& repository,
     const cli::compose::Build& build);
 
-// See BuildSources::UnpublishedImages.
+// The content of that file in /etc/mesos-agent, or "" if it cannot be read.
+std::string AgentFlagOfHost(const std::string& name);
+
+// See BuildSources::LocalImages.
+std::vector<cli::compose::BuildSources::LocalImage> ListLocalImages(
+    EventLoop& loop, const std::string& builder,
+    const cli::compose::Build& build);
+// The names, without tags, of those that surely are in no registry.
 std::set<std::string> ListUnpublishedImages(EventLoop& loop,
                                             const std::string& builder);
 

@@ -44,9 +44,17 @@ absl::StatusOr<std::string> LocalSources::HashOf(const std::string& file) {
   }
 }
 
-std::set<std::string> LocalSources::UnpublishedImages(
-    const std::string& builder) {
-  return ListUnpublishedImages(loop_, builder);
+std::vector<LocalSources::LocalImage> LocalSources::LocalImages(
+    const std::string& builder, const cli::compose::Build& build) {
+  return ListLocalImages(loop_, builder, build);
+}
+
+std::map<std::string, std::string> LocalSources::PullSettingsOfHost() {
+  std::map<std::string, std::string> settings = {
+      {"registry", AgentFlagOfHost("docker_registry")},
+      {"insecure", AgentFlagOfHost("insecure_registries")}};
+  std::erase_if(settings, [](const auto& each) { return each.second.empty(); });
+  return settings;
 }
 
 }  // namespace quorate::prod

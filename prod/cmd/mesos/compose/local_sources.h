@@ -3,7 +3,7 @@
 #ifndef QUORATE_PROD_CMD_MESOS_COMPOSE_LOCAL_SOURCES_H_
 #define QUORATE_PROD_CMD_MESOS_COMPOSE_LOCAL_SOURCES_H_
 
-#include <set>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -20,7 +20,9 @@ class LocalSources final : public cli::compose::BuildSources {
   absl::StatusOr<std::vector<Entry>> List(
       const std::string& directory) override;
   absl::StatusOr<std::string> HashOf(const std::string& file) override;
-  std::set<std::string> UnpublishedImages(const std::string& builder) override;
+  std::vector<LocalImage> LocalImages(
+      const std::string& builder, const cli::compose::Build& build) override;
+  std::map<std::string, std::string> PullSettingsOfHost() override;
 
  private:
   EventLoop& loop_;

@@ -3,7 +3,10 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <link.h>
+#include <linux/audit.h>
+#include <linux/filter.h>
 #include <linux/keyctl.h>
+#include <linux/seccomp.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
@@ -14,9 +17,12 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <cstddef>
 #include <filesystem>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/cli/compose/builders.h"
 #include "io/status_macros.h"
 #include "prod/containers/tools/files.h"
 
@@ -52,6 +58,8 @@ constexpr const char* kVisiblePaths[] = {"/usr",
                                          "/etc/gitconfig",
                                          "/etc/hosts",
                                          "/etc/ld.so.cache",
+                                         "/etc/mesos-agent/docker_registry",
+                                         "/etc/mesos-agent/insecure_registries",
                                          "/etc/pki/ca-trust",
                                          "/etc/pki/tls/certs",
                                          "/etc/resolv.conf",
@@ -196,6 +204,46 @@ absl::Status ChooseStorageDriver() {
       0644);
 }
 
+// Builds get buildah's seccomp profile, which allows these two families. A
+// 32-bit program has another number for the call.
+absl::Status DenyUnsafeSockets() {
+#ifdef __x86_64__
+  constexpr uint32_t kAbi32 = AUDIT_ARCH_I386, kSocket32 = 359;
+#else
+  constexpr uint32_t kAbi32 = AUDIT_ARCH_ARM, kSocket32 = 281;
+#endif
+  constexpr uint32_t kX32Bit = 0x40000000;
+  constexpr uint16_t kLoad = BPF_LD | BPF_W | BPF_ABS;
+  constexpr uint16_t kIfEqual = BPF_JMP | BPF_JEQ | BPF_K;
+  sock_filter filter[] = {{kLoad, 0, 0, offsetof(seccomp_data, arch)},
+                          {kIfEqual, 0, 2, kAbi32},
+                          {kLoad, 0, 0, offsetof(seccomp_data, nr)},
+                          {kIfEqual, 3, 7, kSocket32},
+                          {kLoad, 0, 0, offsetof(seccomp_data, nr)},
+                          {BPF_ALU | BPF_AND | BPF_K, 0, 0, ~kX32Bit},
+                          {kIfEqual, 0, 4, SYS_socket},
+                          {kLoad, 0, 0, offsetof(seccomp_data, args)},
+                          {kIfEqual, 1, 0, AF_ALG},
+                          {kIfEqual, 0, 1, AF_VSOCK},
+                          {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ERRNO | EPERM},
+                          {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW}};
+  const sock_fprog program = {std::size(filter), filter};
+  return Checked(syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER,
+                         SECCOMP_FILTER_FLAG_SPEC_ALLOW, &program),
+                 "cannot install a seccomp filter");
+}
+
+// A team may use the host's proxies, but must not learn their passwords.
+std::string ProxiesWithoutPasswords() {
+  std::string lines;
+  for (const auto& [name, url] : cli::compose::ProxiesIn(
+           ReadSmallFile("/etc/default/quorate").value_or(""))) {
+    if (!absl::StrContains(url, '@'))
+      absl::StrAppend(&lines, name, "=", url, "\n");
+  }
+  return lines;
+}
+
 absl::Status ConfineChild(const UniqueFd& parent, const std::string& program) {
   RETURN_IF_ERROR(SendOutcome(parent, EnterNamespaces(program)));
   RETURN_IF_ERROR(AwaitOutcome(parent));
@@ -204,6 +252,7 @@ absl::Status ConfineChild(const UniqueFd& parent, const std::string& program) {
   absl::Status status = SwitchIds(0, 0);
   status.Update(Checked(prctl(PR_SET_PDEATHSIG, SIGKILL), "prctl"));
   status.Update(ChooseStorageDriver());
+  status.Update(DenyUnsafeSockets());
   return SendOutcome(parent, status);
 }
 
@@ -237,9 +286,11 @@ absl::StatusOr<std::vector<std::string>> ContinueConfined(
   const pid_t pid = fork();
   if (pid == 0) {
     child.reset();
+    const std::string proxies = ProxiesWithoutPasswords();
     if (!ConfineChild(parent, program).ok()) _exit(1);
-    return std::vector<std::string>{
-        "XDG_RUNTIME_DIR=/run", "CONTAINERS_STORAGE_CONF=/run/storage.conf"};
+    return std::vector<std::string>{"XDG_RUNTIME_DIR=/run",
+                                    "CONTAINERS_STORAGE_CONF=/run/storage.conf",
+                                    "QUORATE_HOST_PROXIES=" + proxies};
   }
   absl::Status status = Checked(pid, "fork");
   parent.reset();

@@ -305,7 +305,8 @@ class GitWorkspace final : public follow::Workspace {
           absl::StrCat("QUORATE_BUILD_FLAGS=--network=host --ulimit=nofile=",
                        files.rlim_max, ":", files.rlim_max)};
     }
-    return {"BUILDAH_RUNTIME=runc",
+    const bool has_only_crun = !FindTool("runc").ok() && FindTool("crun").ok();
+    return {has_only_crun ? "BUILDAH_RUNTIME=crun" : "BUILDAH_RUNTIME=runc",
             absl::StrCat(
                 "QUORATE_BUILD_FLAGS=--network=host --memory=", wanted_.mem,
                 "m --cpu-period=100000 --cpu-quota=", wanted_.cpus * 100000)};

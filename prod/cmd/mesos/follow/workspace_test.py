@@ -208,6 +208,21 @@ class WorkspaceTest(unittest.TestCase):
             (self.home / "confined/follower/tree").stat().st_uid, 0)
 
     @rights.needs("containers")
+    def test_a_confined_build_lacks_the_sockets_that_docker_denies(self):
+        self.start("confined")
+        self.assertEqual(self.deploy("""perl -le 'for (2, 38, 40) {
+            print socket(S, $_, 1, 0) ? "open" : 0 + $! }'"""),
+                         "open\n1\n1\nok")
+
+    @rights.needs("containers")
+    def test_a_host_without_runc_builds_with_crun(self):
+        self.start(wrapper=["unshare", "--mount", "sh", "-ec", """
+            mount --bind /dev/null /usr/sbin/runc
+            mount -t tmpfs programs /usr/local/sbin
+            ln -s /bin/true /usr/local/sbin/crun; exec "$@" """, "sh"])
+        self.assertEqual(self.deploy("echo $BUILDAH_RUNTIME"), "crun\nok")
+
+    @rights.needs("containers")
     def test_without_namespaces_nobody_deploys(self):
         self.start("confined", wrapper=["setpriv", "--bounding-set=-sys_admin"])
         self.assertEqual(
