@@ -51,6 +51,8 @@ struct Intent {
   bool moves_marathon = false;
   // It is a `mesos` that ignores the features of FeaturesOf.
   bool client_predates_3_3 = false;
+  // The project returns to another version, even if nothing else differs.
+  bool changes_version = false;
 };
 
 }  // namespace quorate::marathon

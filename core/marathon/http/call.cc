@@ -310,8 +310,9 @@ http::Response Deploy(const Call& call, const RequestEdit& edit,
                       const Render& render, const Intent& intent) {
   absl::StatusOr<Admitted> admitted = Admit(call, edit, intent);
   if (intent.dry_run)
-    return admitted.ok() ? DryRunResponse(call, *admitted)
-                         : ErrorResponse(admitted.status());
+    return admitted.ok()
+               ? DryRunResponse(call, *admitted, intent.changes_version)
+               : ErrorResponse(admitted.status());
   // The engine also counts the refusals.
   const absl::StatusOr<Submitted> submitted = call.engine.SubmitAs(
       DeploymentIdFor(call.request),
@@ -324,7 +325,8 @@ http::Response Deploy(const Call& call, const RequestEdit& edit,
   return Acknowledge(call, submitted, render, admitted->warnings);
 }
 
-http::Response DryRunResponse(const Call& call, const Admitted& admitted) {
+http::Response DryRunResponse(const Call& call, const Admitted& admitted,
+                              bool changes_version) {
   const State& state = call.state();
   const Change& change = admitted.change;
   WarningsById warnings = Joined(
@@ -347,7 +349,8 @@ http::Response DryRunResponse(const Call& call, const Admitted& admitted) {
                        item.Put("codes", admitted.warning_codes.at(own.first));
                      });
     out.PutEachIfAny("consequences", admitted.consequences, WriteConsequence);
-    if (std::ranges::any_of(change.restored_revisions, [&](const auto& each) {
+    if (changes_version ||
+        std::ranges::any_of(change.restored_revisions, [&](const auto& each) {
           return state.revisions.at(each.first).head != each.second;
         }))
       out.Put("changesRevisions", true);

@@ -93,7 +93,8 @@ Intent IntentOf(const Call& call, bool force_by_default = false);
 absl::StatusOr<Admitted> Admit(const Call& call, const RequestEdit& edit,
                                const Intent& intent);
 
-http::Response DryRunResponse(const Call& call, const Admitted& admitted);
+http::Response DryRunResponse(const Call& call, const Admitted& admitted,
+                              bool changes_version = false);
 
 // Submits `edit` if it is admitted, or only describes it in a dry run.
 // `render` makes the response to an accepted change.

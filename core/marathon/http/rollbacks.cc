@@ -151,6 +151,10 @@ Intent IntentToRestore(const Call& call,
   intent.verify = call.query.Flag("verify", true);
   intent.client_guards_volumes = false;
   intent.is_rollback = true;
+  intent.changes_version = restoration.ok() &&
+                           restoration->version.number > 0 &&
+                           restoration->version.number !=
+                               call.engine.projects().Get(call.id).current;
   // A service's own rollback passes the checks of its project too.
   if (!ChooserOf(call).project_id().empty()) intent.project.emplace();
   for (const std::string& id : ServiceIdsOf(call.catalog(), call.id)) {

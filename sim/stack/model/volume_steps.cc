@@ -7,8 +7,8 @@
 #include "core/json/copy.h"
 #include "sim/stack/model/advice.h"
 #include "sim/stack/model/backup_steps.h"
-#include "sim/stack/model/steps.h"
 #include "sim/stack/model/observation.h"
+#include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
 namespace {
