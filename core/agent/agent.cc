@@ -600,6 +600,8 @@ void Agent::Core::Retire(int exit_code, const std::string& message) {
 void Agent::Core::Describe(wire::ReregisterAgent* message) {
   *message->mutable_agent_info() = info_;
   message->set_version(kVersion);
+  if (!options_.only_platform.empty())
+    message->set_only_platform(options_.only_platform);
   for (const std::string& name : Capabilities()) {
     message->add_capabilities(name);
   }

@@ -108,6 +108,9 @@ struct AgentOptions {
   std::string container_log_syslog;
   // Whether the history of usage is kept in the work directory.
   bool stores_usage = false;
+  // The platform of the images that this host runs, such as "linux/amd64".
+  // It is "*" if the host emulates others.
+  std::string only_platform = {};
 };
 
 }  // namespace quorate::agent

@@ -174,6 +174,8 @@ struct MasterOptions {
   std::map<std::string, uint16_t> other_logs = {};
 
   bool zk_fast_failover = true;  // See election::CrashWatch.
+  // Whether `mesos deploy` is told to ask for the names of its secrets.
+  bool keyed_secret_names = false;
 };
 
 }  // namespace quorate::master

@@ -30,17 +30,19 @@ constexpr std::pair<const char*, const char*> kFlagsByProgram[] = {
      "task_epsilon"},
     {"dns", "allow forwarders metrics_address port ttl"},
     {"haproxy",
-     "allow_template_labels ipv6 metrics_address request_log stats_address "
-     "trusted_proxies"},
+     "allow_template_labels edge_proxies ipv6 metrics_address request_log "
+     "stats_address trusted_proxies"},
     {"marathon",
      "build_cpus build_mem "
      "default_network_name draining_seconds enable_features "
-     "gpu_scheduling_behavior http_allowed_origins replace_on_suspicion "
+     "gpu_scheduling_behavior http_allowed_origins literal_deployments "
+     "replace_on_suspicion "
      "shared_paths strict_deployments yield_http_port zk_max_versions"},
     {"master",
      "agent_removal_rate_limit agent_unreachable_rate_limit "
      "block_cloud_metadata cluster "
      "cluster_network_encryption domain http_allowed_origins "
+     "keyed_secret_names "
      "max_completed_frameworks max_completed_tasks_per_framework "
      "proxy_to_leader publish_per_framework_metrics"},
 };

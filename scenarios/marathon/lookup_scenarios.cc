@@ -152,6 +152,39 @@ SCENARIO(Lookups, AnUnusableImageStopsNothing) {
   EXPECT_NOW(s.c.state().volume_copies.size() == 1);
 }
 
+SCENARIO(Lookups, OnlyHostsOfAnImagesArchitectureAreChosen) {
+  LookupSetup s(world);
+  sim::AgentNode* const arm = s.c.cluster.agents()[world.seed() % 3];
+  for (sim::AgentNode* agent : s.c.cluster.agents()) {
+    agent->ChangeFlags([&](agent::AgentOptions& flags) {
+      flags.only_platform = agent == arm ? "linux/arm64" : "linux/amd64";
+    });
+    agent->Kill();
+    agent->Restart();
+  }
+  world.RunFor(1min);
+  s.Write(LookupSetup::Service("web", "deploy: {replicas: 6}") +
+          LookupSetup::Service("logs", "deploy: {mode: global}"));
+  s.Expect("deploy /shop");
+  s.Expect("rebalance shop");
+  EXPECT_NOW(s.c.Count("/shop/logs") == 2);
+  EXPECT_NOW(s.c.Starts("/shop/web").size() == 6);
+  for (const RunningCommand* each : s.c.Running("/shop/web"))
+    EXPECT_NOW(each->agent != arm);
+  s.Write(LookupSetup::Service("pinned",
+                               absl::StrCat("deploy: {placement: {constraints: "
+                                            "[node.hostname == ",
+                                            arm->ip(), "]}}")) +
+          LookupSetup::Service("three",
+                               "deploy: {replicas: 3, placement: "
+                               "{max_replicas_per_node: 1}}"));
+  s.Expect("deploy /shop --detach");
+  world.RunFor(30s);
+  EXPECT_NOW(s.c.Count("/shop/pinned") == 1);
+  EXPECT_NOW(
+      absl::StrContains(s.c.WaitReason("/shop/three"), "only for linux/amd64"));
+}
+
 SCENARIO(Lookups, AHostPathSelectsItsAgent) {
   LookupSetup s(world);
   REQUIRE_NOW(s.Fill(1, "/srv/a").ok() && s.Fill(2, "/srv/b").ok());

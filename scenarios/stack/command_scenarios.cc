@@ -6,6 +6,8 @@
 #include "absl/strings/str_replace.h"
 #include "core/client/codes.h"
 #include "core/json/copy.h"
+#include "core/marathon/engine/engine.h"
+#include "core/marathon/marathon.h"
 #include "scenarios/scenario.h"
 #include "sim/stack/kiosk.h"
 #include "sim/stack/stack_swarm.h"
@@ -338,6 +340,62 @@ SCENARIO(Commands, AnEditOfWhatReleasesTranslateDifferentlyIsDeployed) {
   EXPECT_NOW(s.Today("edit2") == 3);
   EXPECT_NOW(s.Today("edit2", ":ro") == 3);
   EXPECT_NOW(s.As32({}, "curl") == 2);  // Only db has stdin_open.
+}
+
+SCENARIO(Commands, ARollbackToAnEqualVersionMovesTheHistory) {
+  CommandSite s(world, 1);
+  const std::string web = s.kiosk.Service("web", s.kiosk.kForever, "");
+  REQUIRE_NOW(s.kiosk.Deploy(web).status.ok());
+  REQUIRE_NOW(s.kiosk.Deploy(web + s.kiosk.Service("api", s.kiosk.kForever, ""))
+                  .status.ok());
+  REQUIRE_NOW(s.Does("delete kiosk/api"));
+  REQUIRE_NOW(s.Does("rollback kiosk 1"));
+  EXPECT_NOW(s.kiosk.Says("rollback kiosk", "no earlier"));
+}
+
+SCENARIO(Commands, ALiteralDeploymentAppliesTheFirstEditAfterAnotherRelease) {
+  TwoReleases s(world);
+  const_cast<marathon::EngineOptions&>(
+      marathon::EngineOf(*s.stack.product.marathon.AwaitLeader().leader())
+          .options())
+      .literal_deployments = true;
+  REQUIRE_NOW(s.Today("edit1") == 3);
+  EXPECT_NOW(s.As32() == 3);  // The user may have added ":ro".
+  EXPECT_NOW(s.Today("edit1") == 3);
+  EXPECT_NOW(s.Today("edit1") == 0);
+}
+
+SCENARIO(Commands, TheNameOfASecretIsKeyedUnlessItsValueIsStored) {
+  CommandSite s(world, 1);
+  const auto deploy = [&](const char* flags) {
+    return s.kiosk
+        .Deploy(s.kiosk.Service("web", s.kiosk.kForever,
+                                "secrets: [key], scale: 0") +
+                    "\nsecrets: {key: {file: key}}",
+                flags)
+        .output;
+  };
+  // Anyone can compute the name that --print shows.
+  const auto guess = [&](const std::string& value) {
+    s.stack.mesos.files["/kiosk/key"] = value;
+    const std::string printed = deploy("--print");
+    return printed.substr(printed.find("kiosk/key."), sizeof("kiosk/key.") + 7);
+  };
+  const std::string horse = guess("horse");
+  deploy("");
+  EXPECT_NOW(s.kiosk.Says("secret list", "kiosk/key."));
+  EXPECT_NOW(!s.kiosk.Says("secret list", horse));
+  EXPECT_NOW(absl::StrContains(deploy(""), "nothing to change"));
+
+  const std::string battery = guess("battery");
+  s.stack.mesos.login = sim::stack::LoginOf("admin");
+  REQUIRE_NOW(s.stack.mesos
+                  .Master({.method = "PUT",
+                           .target = "/secrets/" + battery,
+                           .body = "battery"})
+                  .ok());
+  deploy("");
+  EXPECT_NOW(s.kiosk.Says("show kiosk/web --json", battery));
 }
 
 SCENARIO(Commands, AnOlderCommandCannotTurnAJobIntoAService) {

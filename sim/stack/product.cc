@@ -120,6 +120,7 @@ void ConfigureMaster(const Settings& settings, master::MasterOptions& flags) {
   flags.registry_max_agent_age = settings.max_agent_age;
   flags.network.range = settings.cluster_network;
   flags.network.blocks_metadata = true;
+  flags.keyed_secret_names = true;
   security->secrets_key = auth::Source{std::string(64, '1')};
   security->acls = auth::Source{auth::ClusterAcls()};
   security->rights = auth::Source{RightsText()};
@@ -167,6 +168,7 @@ marathon::MarathonOptions MarathonOptionsOf(const Plan& plan,
       std::chrono::seconds(settings.failover_seconds);
   options.engine.principal = "marathon";
   options.engine.strict_deployments = true;
+  options.engine.literal_deployments = plan.at("steps") != 0;
   options.engine.replace_on_suspicion = settings.replace_on_suspicion;
   return options;
 }

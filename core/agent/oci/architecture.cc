@@ -12,20 +12,6 @@
 namespace quorate::agent {
 namespace {
 
-// An emulator registers itself with the magic number of ELF files.
-bool HasEmulator(io::Disk& disk) {
-  const std::string directory = "/proc/sys/fs/binfmt_misc/";
-  const auto names = disk.List(directory);
-  return names.ok() &&
-         std::ranges::any_of(*names, [&](const std::string& name) {
-           const auto file = disk.OpenReal(directory + name);
-           std::string text;
-           return file.ok() && (*file)->ReadAt(0, 4096, &text).ok() &&
-                  text.starts_with("enabled") &&
-                  absl::StrContains(text, "magic 7f454c46");
-         });
-}
-
 bool IsElfFor(io::Disk& disk, const std::string& path, char machine) {
   constexpr size_t kMachineOffset = 18;
   const auto file = disk.OpenReal(path);
@@ -48,6 +34,20 @@ std::vector<std::string> ProgramPathsOf(const OciContainer& oci) {
 }
 
 }  // namespace
+
+// An emulator registers itself with the magic number of ELF files.
+bool HasEmulator(io::Disk& disk) {
+  const std::string directory = "/proc/sys/fs/binfmt_misc/";
+  const auto names = disk.List(directory);
+  return names.ok() &&
+         std::ranges::any_of(*names, [&](const std::string& name) {
+           const auto file = disk.OpenReal(directory + name);
+           std::string text;
+           return file.ok() && (*file)->ReadAt(0, 4096, &text).ok() &&
+                  text.starts_with("enabled") &&
+                  absl::StrContains(text, "magic 7f454c46");
+         });
+}
 
 absl::Status CheckArchitecture(io::Disk& disk, const std::string& platform,
                                const std::string& own,

@@ -10,6 +10,8 @@
 
 namespace quorate::agent {
 
+bool HasEmulator(io::Disk& disk);  // Blocks.
+
 // `platform` is the image's, such as "linux/arm64", and `own` is the host's
 // architecture. An image for another one passes if the host has an emulator, or
 // if the container's program in `rootfs` was cross-compiled for the host.

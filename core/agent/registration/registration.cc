@@ -233,6 +233,8 @@ void Registration::Register() {
     wire::RegisterAgent& registration = *message.mutable_register_agent();
     registration.mutable_agent_info()->Swap(description.mutable_agent_info());
     registration.set_version(description.version());
+    if (description.has_only_platform())
+      registration.set_only_platform(description.only_platform());
     registration.mutable_capabilities()->Swap(
         description.mutable_capabilities());
     registration.mutable_total_resources()->Swap(

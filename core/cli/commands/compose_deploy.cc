@@ -83,6 +83,17 @@ void WriteComposeFiles(Session& session, const compose::Project& project,
               });
 }
 
+absl::StatusOr<json::Value> AskThroughFailover(Session& session,
+                                               const http::Request& question) {
+  const io::Instant deadline = session.clock().Now() + Deployer::kMaxOutage;
+  for (;; session.Sleep(Deployer::kPollInterval)) {
+    auto answer = session.MasterJson(question);
+    if (!absl::IsUnavailable(answer.status()) ||
+        session.clock().Now() >= deadline)
+      return answer;
+  }
+}
+
 // These are parameters, because Marathon 3.3 refuses unknown keys in the body.
 std::string QueryOfOrigins(const compose::Translation& translation) {
   std::string query =
@@ -310,12 +321,44 @@ void ComposeDeploy::InspectMaster() {
   compose::ClusterState& cluster = options_.cluster;
   if (project_.root["secrets"].is_null() && project_.root["configs"].is_null())
     return;
-  const auto list =
-      session_.AskMaster<client::SecretList>({.target = "/secrets"});
+  const auto list = session_.MasterJson({.target = "/secrets"});
   if (!list.ok()) return;
+  has_keyed_names_ = (*list)["keyed_names"].AsBool();
   cluster.secrets.emplace();
-  for (const client::Secret& secret : list->secrets)
-    cluster.secrets->insert(secret.name);
+  for (const json::Value& secret : (*list)["secrets"].items())
+    cluster.secrets->emplace(secret["name"].AsString());
+}
+
+// Returns whether it has got any. A dry run needs no right to the secrets, and
+// no master.
+bool ComposeDeploy::AskForSecretNames() {
+  if (translation_.secrets.empty() || !session_.HasMaster()) return false;
+  if (!has_keyed_names_ && !dry_run_) {
+    const auto list = AskThroughFailover(session_, {.target = "/secrets"});
+    if (absl::IsUnavailable(list.status())) session_.Check(list);
+    has_keyed_names_ = list.ok() && (*list)["keyed_names"].AsBool();
+  }
+  bool is_renamed = false;
+  for (const auto& [name, value] : translation_.secrets) {
+    const std::string stem = name.substr(0, name.rfind('.'));
+    const auto [known, is_new] =
+        options_.secret_names.try_emplace(absl::StrCat(stem, ".", value), name);
+    if (!is_new || !has_keyed_names_.value_or(false)) continue;
+    const auto answer = AskThroughFailover(
+        session_,
+        {.method = "POST", .target = "/secrets/" + stem, .body = value});
+    if (!answer.ok() && dry_run_) {
+      session_.Note(absl::StrCat(
+          "warning: the plan may replace services only because the names of "
+          "their secrets are unknown: ",
+          answer.status().message()));
+      has_keyed_names_ = false;
+      continue;
+    }
+    known->second = std::string(session_.Check(answer)["name"].AsString());
+    is_renamed = true;
+  }
+  return is_renamed;
 }
 
 std::vector<Definition> ComposeDeploy::Translate(bool strict, bool dry_run) {
@@ -402,6 +445,7 @@ std::vector<Definition> ComposeDeploy::Definitions() {
     LookUpHostPaths(session_, group, translation_, options_);
     translate();
   }
+  if (!print_ && report_.ok() && AskForSecretNames()) translate();
   FailOnErrors();
   const auto define = [&](Definition::Kind kind, const json::Value& value) {
     return Definition{kind, std::string(value["id"].AsString()),
@@ -497,13 +541,7 @@ std::vector<std::string> ComposeDeploy::Prepare(const DefinitionFile& request,
                                                 const DeployOptions& options,
                                                 const ImportDirectory& import) {
   const auto ask_master = [&](const http::Request& question) -> json::Value {
-    const io::Instant deadline = session_.clock().Now() + Deployer::kMaxOutage;
-    for (;; session_.Sleep(Deployer::kPollInterval)) {
-      const auto answer = session_.MasterJson(question);
-      if (!absl::IsUnavailable(answer.status()) ||
-          session_.clock().Now() >= deadline)
-        return session_.Check(answer);
-    }
+    return session_.Check(AskThroughFailover(session_, question));
   };
   std::set<std::string> missing;
   for (const auto& [name, value] : translation_.secrets) missing.insert(name);

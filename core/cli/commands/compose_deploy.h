@@ -4,6 +4,7 @@
 #ifndef QUORATE_CORE_CLI_COMMANDS_COMPOSE_DEPLOY_H_
 #define QUORATE_CORE_CLI_COMMANDS_COMPOSE_DEPLOY_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -62,6 +63,7 @@ class ComposeDeploy {
   void PlacePins();
   void InspectCluster();
   void InspectMaster();
+  bool AskForSecretNames();
   void FailOnErrors();
   bool ChooseImports();
   bool AskForImports();
@@ -81,6 +83,7 @@ class ComposeDeploy {
   bool has_asked_for_imports_ = false;
   bool moves_marathon_ = false;
   bool has_consent_ = false;
+  std::optional<bool> has_keyed_names_;  // Set once a master has told.
 
   compose::Report report_;
   compose::Project project_;

@@ -633,7 +633,7 @@ std::string ContentOf(const Context& context, const Field& entry) {
 
 // The name changes with the value, so that a new value is an upgrade and a
 // rollback finds the old one. The hash is slow, because others can see the
-// name.
+// name unless the masters replace it.
 std::string StoreSecret(const Context& context, const Field& entry) {
   const std::string stem = absl::StrCat(context.group().substr(1), "/",
                                         UniqueSegment(entry.key()), ".");
@@ -647,11 +647,14 @@ std::string StoreSecret(const Context& context, const Field& entry) {
     entry.Refuse("a project may have 100 secrets, each of 1 byte to 512 KiB");
     return stem;
   }
-  const std::string hash =
-      auth::DeriveKeys(value, stem, /*iterations=*/65536).stored_key;
-  return secrets
-      .emplace(stem + absl::BytesToHexString(hash.substr(0, 4)), value)
-      .first->first;
+  const auto& names = context.options.secret_names;
+  const std::string name =
+      names.contains(stem + value)
+          ? names.at(stem + value)
+          : stem + absl::BytesToHexString(
+                       auth::DeriveKeys(value, stem, /*iterations=*/65536)
+                           .stored_key.substr(0, 4));
+  return secrets.emplace(name, value).first->first;
 }
 
 void AddConfigOrSecret(const Context& context, const std::string& section,

@@ -54,6 +54,8 @@ struct TranslateOptions {
   // of other projects.
   std::set<std::string> unnamed_outside;
   bool is_followed_commit = false;
+  // The known names of secrets, by their stem, a dot and their value.
+  std::map<std::string, std::string> secret_names = {};
 };
 
 struct Build {

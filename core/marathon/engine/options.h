@@ -84,6 +84,8 @@ struct EngineOptions {
   // Whether a single replica must listen beside its predecessor, and a commit
   // needs a submodule whose server is unreachable. Release 3.3 asked neither.
   bool strict_deployments = false;
+  // See port_rivals.h and admission/translations.h, whose guesses it turns off.
+  bool literal_deployments = false;
 };
 
 }  // namespace quorate::marathon

@@ -15,6 +15,7 @@
 #include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/spec/policy.h"
+#include "core/marathon/spec/resolved_image.h"
 #include "core/marathon/spec/service_policies.h"
 #include "core/marathon/state/obstacles.h"
 #include "core/marathon/state/shortages.h"
@@ -56,6 +57,17 @@ std::string OfferReasons(const OfferStatistics& offers, bool speaks_of_hosts) {
   return absl::StrJoin(parts, ", ");
 }
 
+std::string ForeignHostsText(const State& state, const QueueEntry& queue) {
+  const std::vector<std::string> platforms = PlatformsOf(*queue.spec);
+  const auto count =
+      std::ranges::count_if(queue.offers.last_unused, [&](const auto& each) {
+        return state.agents.HasOtherPlatform(each.first, platforms);
+      });
+  if (count == 0) return "";
+  return StrCat("its image is only for ", absl::StrJoin(platforms, ", "),
+                ", which excludes ", count, count == 1 ? " agent" : " agents");
+}
+
 std::string QueueReason(const State& state, const Workload& workload,
                         io::Instant now) {
   const RunSpec& spec = *workload.queue->spec;
@@ -71,6 +83,7 @@ std::string QueueReason(const State& state, const Workload& workload,
   }
   std::string lack = MissingPortsText(state, spec);
   if (lack.empty()) lack = workload.queue->lack_of_room;
+  if (lack.empty()) lack = ForeignHostsText(state, *workload.queue);
   const bool speaks_of_hosts = PoliciesOf(spec).uses_compose_terms;
   std::string refusals = OfferReasons(workload.queue->offers, speaks_of_hosts);
   if (refusals.empty() && !speaks_of_hosts) refusals = "none has arrived";

@@ -163,6 +163,7 @@ absl::StatusOr<Change> EditProject(const Call& call,
 // A service stays in its deployed translation if that saves its containers and
 // those of all its steps.
 void KeepUnchangedServices(const Call& call, ProjectRequest& request) {
+  if (call.engine.options().literal_deployments) return;
   for (const SentService& each : request.services) {
     if (auto kept = each.InDeployedTranslation())
       request.kept[each.spec.id] = *std::move(kept);

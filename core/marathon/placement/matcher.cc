@@ -6,6 +6,7 @@
 
 #include "core/base/mutation.h"
 #include "core/marathon/spec/residency.h"
+#include "core/marathon/spec/resolved_image.h"
 
 namespace quorate::marathon {
 namespace {
@@ -65,6 +66,7 @@ Matcher::Matcher(RunSpecPtr spec, MatchSettings settings)
       launchable_(LaunchObstacle(*spec_).empty()),
       roles_(RolesOf(*spec_, settings_)),
       constraints_(spec_->constraints),
+      platforms_(PlatformsOf(*spec_)),
       volumes_(*spec_),
       ports_(DeclaredPorts(*spec_)),
       unoffered_ports_(UnofferedPortsOf(*spec_)) {
@@ -133,6 +135,17 @@ bool Matcher::SharesWithOutdated(const OpenOffer& offer,
 
 bool Matcher::Allows(const Agent& agent, const Spread& spread,
                      const MatchContext& context) const {
+  // Constraints that leave no host of the image's architecture are the user's
+  // word that it runs there.
+  const auto is_fit = [&](const auto& entry) {
+    const auto& [id, known] = entry;
+    return known.registered && constraints_.Allow(*known.agent, {}) &&
+           !context.agents->HasOtherPlatform(id, platforms_);
+  };
+  if (context.agents != nullptr &&
+      context.agents->HasOtherPlatform(agent.id, platforms_) &&
+      std::ranges::any_of(context.agents->all(), is_fit))
+    return false;
   return (IsInRegion(agent, context.home_region) &&
           constraints_.Allow(agent, spread,
                              {spec_->instances, context.outdated})) ||

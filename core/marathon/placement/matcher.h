@@ -14,6 +14,7 @@
 #include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/spec/run_spec.h"
+#include "core/marathon/state/agent_table.h"
 #include "core/marathon/state/offer_statistics.h"
 #include "core/marathon/state/ports.h"
 #include "io/clock.h"
@@ -47,7 +48,8 @@ struct MatchContext {
   io::WallTime now;
   // The master's region. Other regions are used only with a @region constraint.
   absl::string_view home_region;
-  const Spread* outdated = nullptr;  // As in Constraints::Target.
+  const Spread* outdated = nullptr;    // As in Constraints::Target.
+  const AgentTable* agents = nullptr;  // Knows their architectures.
 };
 
 // True from `lead_time` before the maintenance window until its end.
@@ -65,7 +67,8 @@ class Matcher {
   // All reasons why an instance does not fit what is left of `offer`.
   Rejections Check(const OpenOffer& offer, const Spread& spread,
                    const MatchContext& context) const;
-  // True if the region and the constraints allow an instance on `agent`.
+  // True if the region, the image and the constraints allow an instance on
+  // `agent`.
   bool Allows(const Agent& agent, const Spread& spread,
               const MatchContext& context) const;
   // Requires that Check found no reason.
@@ -109,6 +112,7 @@ class Matcher {
   bool launchable_;
   AcceptedRoles roles_;
   Constraints constraints_;
+  std::vector<std::string> platforms_;
   VolumeMatcher volumes_;
   std::vector<DeclaredPort> ports_;  // The ports that need a host port.
   HostPorts unoffered_ports_;

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/marathon/placement/constraints.h"
 #include "core/marathon/placement/crowding.h"
+#include "core/marathon/spec/resolved_image.h"
 
 namespace quorate::marathon {
 namespace {
@@ -57,7 +59,14 @@ class Rebalancer {
       std::ranges::reverse(movable_);
   }
 
-  std::vector<PlannedMove> Plan(std::vector<Destination>& destinations) {
+  std::vector<PlannedMove> Plan(std::vector<Destination>& destinations,
+                                const AgentTable* agents) {
+    const std::vector<std::string> platforms = PlatformsOf(spec_);
+    for (const Destination& each : destinations) {
+      if (agents != nullptr &&
+          agents->HasOtherPlatform(each.agent.id, platforms))
+        unfit_.insert(each.agent.id);
+    }
     std::vector<PlannedMove> moves;
     // Destinations do not say which reservations they have.
     const auto& roles = spec_.accepted_resource_roles;
@@ -120,7 +129,8 @@ class Rebalancer {
     const bool may_change_region =
         std::ranges::count(spec_.constraints, "@region", &Constraint::field) >
         0;
-    return to.free_cpus + kRounding >= needs_.cpus &&
+    return !unfit_.contains(to.agent.id) &&
+           to.free_cpus + kRounding >= needs_.cpus &&
            to.free_mem + kRounding >= needs_.mem &&
            (may_change_region || to.agent.region.empty() ||
             from.region.empty() || to.agent.region == from.region) &&
@@ -141,6 +151,7 @@ class Rebalancer {
   const std::vector<SpreadRule> rules_;
   const Constraints constraints_;
   const ResourceSpec needs_;
+  std::set<std::string> unfit_;  // The agents that cannot run the image.
   Spread spread_;
   Crowding crowding_;
   std::vector<const Instance*> movable_;  // In the order of killSelection.
@@ -167,8 +178,9 @@ std::string DescribeImbalance(const InstanceSet& instances,
 
 std::vector<PlannedMove> PlanRebalance(const InstanceSet& instances,
                                        const RunSpec& spec,
-                                       std::vector<Destination>& destinations) {
-  return Rebalancer(instances, spec).Plan(destinations);
+                                       std::vector<Destination>& destinations,
+                                       const AgentTable* agents) {
+  return Rebalancer(instances, spec).Plan(destinations, agents);
 }
 
 }  // namespace quorate::marathon

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/marathon/spec/run_spec.h"
+#include "core/marathon/state/agent_table.h"
 #include "core/marathon/state/instance_set.h"
 
 namespace quorate::marathon {
@@ -40,7 +41,8 @@ inline constexpr size_t kMaxPlannedMoves = 500;
 // satisfies all constraints. Their resources are deducted from `destinations`.
 std::vector<PlannedMove> PlanRebalance(const InstanceSet& instances,
                                        const RunSpec& spec,
-                                       std::vector<Destination>& destinations);
+                                       std::vector<Destination>& destinations,
+                                       const AgentTable* agents = nullptr);
 
 }  // namespace quorate::marathon
 

@@ -62,6 +62,10 @@ std::optional<ResolvedImage> ResolvedImageOf(const RunSpec& spec) {
   return image;
 }
 
+std::vector<std::string> PlatformsOf(const RunSpec& spec) {
+  return ResolvedImageOf(spec).value_or(ResolvedImage()).platforms;
+}
+
 std::string ImageToLaunch(const RunSpec& spec, const ImageSpec& image) {
   const std::string& name = image.name;
   const std::optional<ResolvedImage> resolved = ResolvedImageOf(spec);

@@ -32,6 +32,8 @@ std::optional<ResolvedImage> DecodeResolvedImage(absl::string_view text);
 
 // Returns no value without the label, or if the image was edited since.
 std::optional<ResolvedImage> ResolvedImageOf(const RunSpec& spec);
+// Those of its resolved image. Empty if they are unknown.
+std::vector<std::string> PlatformsOf(const RunSpec& spec);
 // The name of `image`, which belongs to `spec`, with its digest if it has one.
 std::string ImageToLaunch(const RunSpec& spec, const ImageSpec& image);
 

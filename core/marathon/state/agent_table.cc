@@ -1,5 +1,7 @@
 #include "core/marathon/state/agent_table.h"
 
+#include <algorithm>
+
 namespace quorate::marathon {
 
 const KnownAgent* AgentTable::Find(absl::string_view id) const {
@@ -15,6 +17,22 @@ std::string AgentTable::NameOf(const std::string& id) const {
 std::string AgentTable::HostnameOf(const std::string& id) const {
   const KnownAgent* known = Find(id);
   return known != nullptr ? known->agent->hostname : id;
+}
+
+bool AgentTable::HasOtherPlatform(
+    const std::string& id, const std::vector<std::string>& platforms) const {
+  const auto runs_on = [&](const std::string& host) {
+    return std::ranges::any_of(platforms, [&](const std::string& each) {
+      return each == host || host == "*" ||
+             (host == "linux/amd64" && each == "linux/386") ||
+             (host == "linux/arm64" && each == "linux/arm");
+    });
+  };
+  if (platforms_.size() < 2) return false;
+  const KnownAgent* known = Find(id);
+  return known != nullptr && !known->only_platform.empty() &&
+         !runs_on(known->only_platform) &&
+         std::ranges::any_of(platforms_, runs_on);
 }
 
 std::optional<bool> AgentTable::AnyHasPort(int port) const {

@@ -37,6 +37,7 @@ struct KnownAgent {
   std::optional<ResourceSpec> total;
   // All its ports, whether in use or not. Both ends of a range are inclusive.
   std::vector<std::pair<uint64_t, uint64_t>> ports;
+  std::string only_platform = {};  // As in wire::AgentList, or empty.
 };
 
 class AgentTable {
@@ -58,6 +59,11 @@ class AgentTable {
   // Whether a registered agent has `port` among its resources. No value if the
   // table is not detailed, or has no such agent.
   std::optional<bool> AnyHasPort(int port) const;
+
+  // True if the agent is known to run none of an image's `platforms`, and
+  // another is known to. If none is, the image may only be mislabelled.
+  bool HasOtherPlatform(const std::string& id,
+                        const std::vector<std::string>& platforms) const;
 
   // False until the master has named its suspects during this subscription.
   bool knows_suspects() const { return suspects_.has_value(); }
@@ -83,6 +89,7 @@ class AgentTable {
 
   ById agents_;
   bool detailed_ = false;
+  std::set<std::string> platforms_;  // Those of the agents.
   std::optional<std::set<std::string>> suspects_;
   std::optional<std::set<std::string>> holders_;
 };

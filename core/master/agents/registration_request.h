@@ -82,6 +82,7 @@ Resources TotalResourcesOf(const Message& message) {
 template <typename Message>
 void CopyVersionAndCapabilities(const Message& message, Agent& agent) {
   agent.version = message.version();
+  agent.only_platform = message.only_platform();
   agent.capabilities = {message.capabilities().begin(),
                         message.capabilities().end()};
 }

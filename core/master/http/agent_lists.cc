@@ -44,6 +44,8 @@ wire::AgentList AgentListOf(const Context& context, bool detailed) {
     entry.set_total_cpus(agent->total.Scalar("cpus"));
     entry.set_total_mem(agent->total.Scalar("mem"));
     entry.set_total_disk(agent->total.Scalar("disk"));
+    if (!agent->only_platform.empty())
+      entry.set_only_platform(agent->only_platform);
   }
   if (!detailed) return list;
   list.set_detailed(true);

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/auth/key_file.h"
 #include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 #include "core/master/secrets/deleted.h"
 #include "io/status_macros.h"
 
@@ -75,6 +76,11 @@ absl::Status Keyring::Seal(absl::string_view value, io::Random& random,
   secret.set_sealed(
       cipher_->Seal({keys_.front().bytes, nonce, secret.name()}, value));
   return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> Keyring::Hash(absl::string_view text) const {
+  if (empty()) return NoKey();
+  return auth::HmacSha256(auth::HmacSha256(keys_.front().bytes, "names"), text);
 }
 
 absl::StatusOr<std::string> Keyring::Open(const Secret& secret) const {

@@ -37,6 +37,8 @@ class Keyring {
   absl::Status Seal(absl::string_view value, io::Random& random,
                     Secret& secret) const;
   absl::StatusOr<std::string> Open(const Secret& secret) const;
+  // A hash of `text` that needs the first key.
+  absl::StatusOr<std::string> Hash(absl::string_view text) const;
 
  private:
   struct Key {

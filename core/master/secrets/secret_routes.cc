@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
@@ -129,6 +130,11 @@ SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
       "body, undoes its deletion, or returns to the kept value `version`. "
       "With `automatic=true`, a new secret is deleted once nothing names it.",
       &SecretRoutes::Set);
+  add("POST", "/secrets/*",
+      "Returns the name for the body as an automatic secret: this name, a dot "
+      "and a keyed hash, unless the value has another hash already. It stores "
+      "nothing.",
+      &SecretRoutes::Name);
   add("DELETE", "/secrets/*",
       "Deletes the secret of this name. It can be restored for a week, unless "
       "`purge=true` is given. `purge=kept` destroys only its earlier values. "
@@ -200,6 +206,31 @@ void SecretRoutes::Set(const Request& request, Responder responder) {
     return responder.Send(*std::move(refusal));
   }
   Store(name, request.body, request, std::move(responder));
+}
+
+// A stored value keeps its name, so a new key replaces no service.
+void SecretRoutes::Name(const Request& request, Responder responder) {
+  const std::string stem = NameInPath(request);
+  if (auto refusal =
+          AuthorizeChange(context_, request, "NAME_SECRET", stem, responder))
+    return responder.Send(*std::move(refusal));
+  const auto hash = context_.keyring->Hash(stem + " " + request.body);
+  if (!hash.ok()) return responder.Send(ErrorResponse(hash.status()));
+  std::string name =
+      absl::StrCat(stem, ".", absl::BytesToHexString(hash->substr(0, 4)));
+  int64_t latest = -1;
+  for (const auto& [other, secret] : context_.registry->state().secrets()) {
+    if (other.size() != name.size() || StemOfSecret(other) != stem ||
+        IsDeletedSecret(other) || secret.updated().nanoseconds() <= latest ||
+        !(IsAutomaticSecret(secret) || MayBeLeftover(secret)) ||
+        context_.keyring->Open(secret).value_or("") != request.body)
+      continue;
+    name = other;
+    latest = secret.updated().nanoseconds();
+  }
+  std::string body;
+  json::JsonWriter(&body).StartObject().Key("name").String(name).EndObject();
+  responder.Send(Response::Json(std::move(body)));
 }
 
 void SecretRoutes::Store(const std::string& name, const std::string& value,
@@ -554,7 +585,9 @@ void SecretRoutes::List(const Request& request, Responder responder) {
     if (IsAutomaticSecret(secret)) writer.Key("automatic").Bool(true);
     writer.EndObject();
   }
-  writer.EndArray().EndObject();
+  writer.EndArray();
+  if (context_.options.keyed_secret_names) writer.Key("keyed_names").Bool(true);
+  writer.EndObject();
   responder.Send(Response::Json(std::move(body)));
 }
 

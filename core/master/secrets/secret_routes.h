@@ -54,6 +54,7 @@ class SecretRoutes {
 
  private:
   void Set(const http::Request& request, http::Responder responder);
+  void Name(const http::Request& request, http::Responder responder);
   void List(const http::Request& request, http::Responder responder);
   void Delete(const http::Request& request, http::Responder responder);
   // The caller may change the secret.

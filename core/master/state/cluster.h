@@ -128,6 +128,7 @@ struct Agent {
   io::Endpoint address;
   std::string version;
   std::vector<std::string> capabilities;
+  std::string only_platform;  // See wire::ReregisterAgent.
   io::WallTime registered_time;
   std::optional<io::WallTime> reregistered_time;
   // Includes dynamic reservations and volumes, also those of pending

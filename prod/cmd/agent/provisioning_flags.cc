@@ -19,6 +19,7 @@
 #include "core/agent/images/reference.h"
 #include "core/agent/launch_steps/steps.h"
 #include "core/agent/networks/default_dns.h"
+#include "core/agent/oci/architecture.h"
 #include "core/agent/overlay/overlay_member.h"
 #include "core/flags/text.h"
 #include "core/json/value.h"
@@ -30,6 +31,7 @@
 #include "prod/containers/networks/linux_host_network.h"
 #include "prod/containers/runc/runc.h"
 #include "prod/containers/volumes/posix_volumes.h"
+#include "prod/disk/disk.h"
 
 namespace quorate::options {
 namespace {
@@ -406,6 +408,11 @@ void ProvisioningFlags::AddSteps(prod::EventLoop* loop,
   LOG_IF(WARNING, !images.ok())
       << "this agent cannot run images: " << images.message()
       << "; it needs root, and the packages runc and skopeo";
+  prod::PosixDisk disk;
+  agent->only_platform =
+      agent::HasEmulator(disk)
+          ? "*"
+          : "linux/" + prod::NewSkopeoImages(loop, programs)->Architecture();
   agent::AddProvisioningSteps(ToOptions(*agent), backends,
                               &agent->launch_steps);
 }

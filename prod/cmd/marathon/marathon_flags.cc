@@ -204,6 +204,10 @@ void MarathonFlags::AddDefinitionFlags(flags::FlagSet* flags) {
 }
 
 void MarathonFlags::AddLaunchFlags(flags::FlagSet* flags) {
+  flags->Add(&options_.engine.literal_deployments, "literal_deployments",
+             "Whether a deployment guesses nothing: it stops no app to see if "
+             "that holds a new app's port, and applies every difference of a "
+             "file that another release has translated. 'mesos init' sets it.");
   flags
       ->Add(&default_accepted_resource_roles_,
             "default_accepted_resource_roles",

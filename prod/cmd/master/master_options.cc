@@ -357,6 +357,10 @@ void MasterFlags::AddLimitsTo(flags::FlagSet* flags) {
             "How often old unreachable and gone agents are pruned from the "
             "registry.")
       .Check(CheckPositive);
+  flags->Add(&keyed_secret_names, "keyed_secret_names",
+             "Whether the hashes in the names of the secrets that 'mesos "
+             "deploy' stores need the key of --secrets_key, so that nobody can "
+             "test guesses against them. 'mesos init' sets it.");
   flags
       ->Add(&registry_max_agent_age, "registry_max_agent_age",
             "How long the registry remembers an agent that is unreachable or "
@@ -515,6 +519,7 @@ absl::StatusOr<master::MasterOptions> ToMasterOptions(
   }
   options.zk_session_timeout = values.zk_session_timeout;
   options.zk_fast_failover = values.zk_fast_failover;
+  options.keyed_secret_names = values.keyed_secret_names;
   options.proxy_to_leader = values.proxy_to_leader;
   options.relay_without_logins = values.relay_without_logins;
   options.network = values.network;

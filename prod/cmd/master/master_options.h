@@ -23,6 +23,7 @@ struct MasterFlags {
   std::optional<std::string> zk;
   flags::Duration zk_session_timeout = std::chrono::seconds(10);
   bool zk_fast_failover = true;
+  bool keyed_secret_names = false;
   std::optional<int32_t> quorum;
   std::string on_lost_leadership = "exit";
   std::optional<std::string> work_dir;

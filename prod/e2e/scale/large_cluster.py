@@ -174,7 +174,7 @@ class LargeCluster:
                 *self._master_flags]
             self.masters.append(
                 Master(command, port, self.directory / ("%d.log" % port)))
-        self._await_election()
+        self.leader = self._await_election()
         self.idle_bytes = self.leader.resident_bytes()
         for first in range(0, self.agents, AGENTS_PER_PROCESS):
             count = min(AGENTS_PER_PROCESS, self.agents - first)
@@ -225,13 +225,15 @@ class LargeCluster:
                    lambda: old.metrics().get("log/voting"), PATIENCE_SECONDS)
         return failover
 
-    def _await_election(self) -> None:
+    def _await_election(self) -> Master:
         """On a slow disk, the first leader may be replaced, and then exits."""
         def all_vote() -> bool:
-            self.leader = self._await_write()
+            self._await_write()
             return all(master.metrics().get("log/voting")
-                       for master in self.masters) and self.leader.write()
+                       for master in self.masters)
+
         await_true("all masters vote", all_vote, PATIENCE_SECONDS)
+        return self._await_write()
 
     def _await_write(self, dead: Master | None = None) -> Master:
         """The first master that acknowledges a write to the registry.

@@ -162,6 +162,7 @@ class RoutesTest(SecuredClusterTest):
             "DELETE /quota/*": "",
             "POST /secrets": "",
             "PUT /secrets/*": "value",
+            "POST /secrets/*": "value",
             "DELETE /secrets/*": "",
             "/reserve": form(slaveId=agent, resources=[DISK]),
             "/unreserve": form(slaveId=agent, resources=[DISK]),

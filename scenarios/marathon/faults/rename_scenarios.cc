@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/substitute.h"
 #include "core/marathon/marathon.h"
 #include "scenarios/marathon/faults/setup.h"
@@ -18,12 +19,13 @@ constexpr char kBindsAndCrashes[] = "test -e port-is-free && exit 1";
 
 // One agent with one port, which belongs to the task that found it free.
 struct OwnPortSetup {
-  explicit OwnPortSetup(sim::World& world)
+  explicit OwnPortSetup(sim::World& world,
+                        const marathon::MarathonOptions& options = {})
       : world(world),
         cluster(world, {.agents = 1, .frameworks = 0}),
         group(world, cluster,
               {.name = "Marathon", .store = sim::AnyStore(world)},
-              marathon::NewFactory({})),
+              marathon::NewFactory(options)),
         client(world, cluster.network()) {
     cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
     sim::AgentNode& agent = *cluster.agents().front();
@@ -88,6 +90,20 @@ SCENARIO(MarathonRenames, TheOldAppReturnsIfItsPortDoesNotHelp) {
   world.RunFor(verify ? 30s : 10min);
   EXPECT_NOW(s.IsIdle() == verify && s.holder == "/o/old");
   EXPECT_NOW(s.binds["/o/new"] > 0 && s.binds["/o/old"] == 2);
+}
+
+SCENARIO(MarathonRenames, ALiteralDeploymentOnlyNamesTheOldApp) {
+  marathon::MarathonOptions options;
+  options.engine.literal_deployments = true;
+  OwnPortSetup s(world, options);
+  s.Deploy("new", kBinds, /*verify=*/false);
+  world.RunFor(1min);
+  EXPECT_NOW(absl::StrContains(
+      s.client.Call(s.group.AwaitLeader().address(), "GET", "/v2/apps/o/new")
+          .body,
+      "/o/old runs on that host, and may hold a port"));
+  EXPECT_NOW(s.holder == "/o/old");
+  EXPECT_NOW(s.binds["/o/old"] == 1);
 }
 
 SCENARIO(MarathonRenames, OtherFailuresLeaveTheOldAppRunning) {

@@ -69,7 +69,8 @@ void AgentWatch::OnDisconnected() {
 
 void AgentWatch::UnlistAll() {
   if (table_.agents_.size() >= AgentTable::kMaxAgents) table_.agents_.clear();
-  for (auto& [id, known] : table_.agents_) known = {.agent = known.agent};
+  for (auto& [id, known] : table_.agents_)
+    known = {.agent = known.agent, .only_platform = known.only_platform};
 }
 
 template <typename Entry>
@@ -122,9 +123,13 @@ void AgentWatch::OnList(const wire::AgentList& list) {
     return;
   }
   UnlistAll();
+  table_.platforms_.clear();
   for (const bool listed : {true, false}) {
     for (const auto& entry : listed ? list.connected() : list.silent()) {
       KnownAgent& known = Put(entry, listed);
+      known.only_platform = entry.only_platform();
+      if (entry.has_only_platform())
+        table_.platforms_.insert(entry.only_platform());
       known.free_cpus = entry.free_cpus();
       known.free_mem = entry.free_mem();
       if (entry.has_total_cpus())

@@ -10,6 +10,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -96,10 +97,44 @@ std::vector<RunSpecPtr> PortRivalsOf(State& state, const Workload& workload) {
   return rivals;
 }
 
+bool RunsBeside(const Workload& rival, const Instance& crashed) {
+  return std::ranges::any_of(rival.instances.all(), [&](const auto& entry) {
+    return entry.second.agent->hostname == crashed.agent->hostname;
+  });
+}
+
+// The highest number in both commands that can be a port, as a phrase. Lower
+// ones may be parts of an address.
+std::string SharedPortText(const RunSpec& removed, const RunSpec& added) {
+  const std::set<std::string> after = ProgramWords(added);
+  int port = 0;
+  for (const std::string& word : ProgramWords(removed)) {
+    if (int number = 0; after.contains(word) &&
+                        absl::SimpleAtoi(word, &number) && number <= 65535)
+      port = std::max(port, number);
+  }
+  return port > 255 || port == 80 ? absl::StrCat("port ", port) : "a port";
+}
+
 }  // namespace
+
+std::string NamePortRival(Context& context, const Workload& workload,
+                          const Instance& crashed) {
+  if (!context.options.literal_deployments) return "";
+  for (const RunSpecPtr& spec : PortRivalsOf(context.state, workload)) {
+    if (!RunsBeside(context.state.WorkloadFor(spec->id), crashed)) continue;
+    return absl::StrCat("; ", spec->id, " runs on that host, and may hold ",
+                        SharedPortText(*spec, *workload.active),
+                        " without declaring it; if so, remove it first");
+  }
+  return "";
+}
 
 bool BlamePortRivals(Context& context, Workload& workload,
                      const Instance& crashed) {
+  // A trial that began without the flag goes on.
+  if (context.options.literal_deployments && !workload.alone_since)
+    return false;
   const std::vector<RunSpecPtr> rivals = PortRivalsOf(context.state, workload);
   if (rivals.empty()) return false;
   // That trial was of an earlier definition.
@@ -112,10 +147,7 @@ bool BlamePortRivals(Context& context, Workload& workload,
   bool stopped = false;
   for (const RunSpecPtr& spec : rivals) {
     Workload& rival = context.state.WorkloadFor(spec->id);
-    const bool is_beside =
-        std::ranges::any_of(rival.instances.all(), [&](const auto& entry) {
-          return entry.second.agent->hostname == crashed.agent->hostname;
-        });
+    const bool is_beside = RunsBeside(rival, crashed);
     if (is_beside && rival.active) {
       LOG(INFO) << "deployment " << workload.deployment_id << " stops "
                 << rival.id << " early, since it may hold a port of "

@@ -197,6 +197,14 @@ void RecordFailedRun(Context& context, Workload& workload, const Instance& run,
                    failure.message.empty() ? "" : ": ", failure.message);
 }
 
+std::string HintAt(Context& context, const Instance& instance, Ending ending) {
+  const Workload& workload = context.state.WorkloadOf(instance);
+  return ending == Ending::kCrashed && instance.tasks.front().started_at &&
+                 workload.active && workload.instances.IsCurrent(instance)
+             ? NamePortRival(context, workload, instance)
+             : "";
+}
+
 }  // namespace
 
 const TaskFailure* ExcusedFailure(const Workload& workload) {
@@ -211,8 +219,9 @@ const TaskFailure* ExcusedFailure(const Workload& workload) {
 
 void RecordEnding(Context& context, const Instance& instance, const Task& task,
                   Ending ending, Condition condition,
-                  const std::string& message) {
+                  const std::string& cause) {
   Workload& workload = context.state.WorkloadOf(instance);
+  const std::string message = cause + HintAt(context, instance, ending);
   if (ending != Ending::kFinished) ++workload.total_failures;
   RateAgent(context, instance, task, ending);
   // A suspended workload keeps showing the failure that suspended it.
@@ -277,10 +286,11 @@ void RecordSetback(Context& context, const Instance& instance, Ending ending) {
       failed ? Condition::kFailed : Condition::kFinished;
   if (failed) ++workload.total_failures;
   if (workload.suspended) return;
+  const std::string message =
+      task.process.message + HintAt(context, instance, ending);
   if (failed)
-    workload.last_failure =
-        FailureOfTask(instance, task, condition, task.process.message,
-                      context.clock.WallNow());
+    workload.last_failure = FailureOfTask(instance, task, condition, message,
+                                          context.clock.WallNow());
   context.Save(workload);
   if (!workload.instances.IsCurrent(instance) ||
       (ending == Ending::kCrashed &&
@@ -288,9 +298,8 @@ void RecordSetback(Context& context, const Instance& instance, Ending ending) {
     return;
   if (FailsVerification(workload, instance, ending) &&
       !IsInFirstStart(context.state, workload))
-    RejectDefinition(
-        context, instance, task,
-        RejectionOf(instance, task, condition, task.process.message));
+    RejectDefinition(context, instance, task,
+                     RejectionOf(instance, task, condition, message));
   RestartPortRivals(context, workload);
 }
 

@@ -20,8 +20,7 @@ enum class Ending {
 
 // Only a task of a configuration that is being launched affects launches.
 void RecordEnding(Context& context, const Instance& instance, const Task& task,
-                  Ending ending, Condition condition,
-                  const std::string& message);
+                  Ending ending, Condition condition, const std::string& cause);
 
 // The process of a task has exited, or a hook has failed, and the agent tries
 // again. That delays no launch, but counts in a verification.

@@ -29,7 +29,9 @@ void AgentCoverage::Select(Workload& workload) {
   const Matcher matcher(workload.active, {});
   for (const auto& [id, known] : context_.state.agents.all()) {
     if (!known.listed) continue;
-    if (!matcher.Allows(*known.agent, {}, {.home_region = home_region_})) {
+    if (!matcher.Allows(
+            *known.agent, {},
+            {.home_region = home_region_, .agents = &context_.state.agents})) {
       agents.unfit.insert(id);
     } else if (known.closed) {
       agents.closed.insert(id);

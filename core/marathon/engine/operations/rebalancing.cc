@@ -12,7 +12,7 @@
 namespace quorate::marathon {
 namespace {
 
-Rebalancing PlanFor(const Workload& workload,
+Rebalancing PlanFor(const AgentTable& agents, const Workload& workload,
                     std::vector<Destination>& destinations) {
   const InstanceSet& instances = workload.instances;
   const RunSpec& spec = *workload.active;
@@ -32,7 +32,7 @@ Rebalancing PlanFor(const Workload& workload,
   } else if (!HasConverged(instances, spec, Mode::kMaintain)) {
     cause = "not all of its instances are available; try again when they are";
   } else {
-    plan.moves = PlanRebalance(instances, spec, destinations);
+    plan.moves = PlanRebalance(instances, spec, destinations, &agents);
   }
   const std::string imbalance = DescribeImbalance(instances, spec);
   if (plan.moves.empty() && !imbalance.empty()) {
@@ -68,7 +68,7 @@ std::vector<Rebalancing> PlanRebalancing(
     std::vector<Destination>& destinations) {
   std::vector<Rebalancing> plans;
   for (const Workload* workload : WorkloadsWithin(state, id)) {
-    Rebalancing plan = PlanFor(*workload, destinations);
+    Rebalancing plan = PlanFor(state.agents, *workload, destinations);
     if (plan.moving > 0 || !plan.moves.empty() || !plan.obstacle.empty())
       plans.push_back(std::move(plan));
   }
@@ -88,7 +88,7 @@ std::vector<std::string> CrowdedAmong(
         std::ranges::any_of(all, is_elsewhere))
       continue;
     if (destinations.empty()) destinations = DestinationsOf(agents);
-    if (!PlanFor(*workload, destinations).moves.empty())
+    if (!PlanFor(agents, *workload, destinations).moves.empty())
       ids.push_back(workload->id);
   }
   return ids;

@@ -194,7 +194,8 @@ void Launcher::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
     const bool is_for_apps = !IsForVolumeReader(offer);
     if (is_for_apps) reservations_.OnOffer(slot.offer, slot.operations());
     if (transfers_)
-      transfers_->OnOffer(slot, {context_.clock.WallNow(), home_region_});
+      transfers_->OnOffer(slot, {context_.clock.WallNow(), home_region_,
+                                 nullptr, &context_.state.agents});
     if (!is_for_apps) continue;
     kept.TakeFrom(slot.offer);
     latest_[offer.agent_id().value()] = slots.back();
@@ -320,7 +321,8 @@ Spreader::Result Launcher::LaunchNew(Candidate& candidate, OfferPool& pool,
         !may_share && !resident &&
         (IsSecondChoice(*candidate.workload, matcher, preferred, slot.offer) ||
          !sharers.For(slot.offer)
-              .Prefer(slot.offer, {context_.clock.WallNow(), home_region_}));
+              .Prefer(slot.offer, {context_.clock.WallNow(), home_region_,
+                                   nullptr, &context_.state.agents}));
     candidate.could_share |= waits;
     return !waits;
   };
@@ -388,7 +390,8 @@ MatchContext Launcher::ContextFor(const Candidate& candidate) const {
   const Workload& workload = *candidate.workload;
   const bool is_active = candidate.matcher.spec() == workload.active;
   return {context_.clock.WallNow(), home_region_,
-          is_active ? &workload.instances.outdated_spread() : nullptr};
+          is_active ? &workload.instances.outdated_spread() : nullptr,
+          &context_.state.agents};
 }
 
 Rejections Launcher::CheckNew(const Candidate& candidate,

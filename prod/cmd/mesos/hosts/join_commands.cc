@@ -383,6 +383,8 @@ void InitCluster(Session& session) {
     flags.settings["agent.spare_host_udp_ports"] = "true";
     flags.settings["master.block_cloud_metadata"] = "true";
   }
+  flags.settings["master.keyed_secret_names"] = "true";
+  flags.settings["marathon.literal_deployments"] = "true";
   flags.settings["marathon.strict_deployments"] = "true";
   flags.settings["marathon.yield_http_port"] = "true";
   const UniqueFd lock = session.Check(LockHost());
