@@ -18,9 +18,9 @@ inline constexpr char kSshRemedy[] =
     "on every host, give root a key for that server, and add the server to "
     "/etc/ssh/ssh_known_hosts";
 
+// restic may end before it has passed on what ssh says.
 inline bool IsSshRefused(absl::string_view errors) {
-  return absl::StrContains(errors, "Host key verification failed") ||
-         absl::StrContains(errors, "Permission denied (publickey");
+  return absl::StrContains(errors, "unable to start the sftp session");
 }
 
 // The location of the restic repository `name`.
