@@ -42,11 +42,15 @@ absl::Status DeleteSnapshot(io::Disk& disk, const std::string& path) {
   return RemoveIfPresent(disk, path);
 }
 
+// A time in the future is from a clock that has been set back. It would fail
+// every pause until then.
 int64_t LastDepartureMicros(const CopyTable& copies,
-                            const volumes::Question& question) {
+                            const volumes::Question& question,
+                            io::WallTime now) {
   io::WallTime last;
   for (const std::string& id : question.copy_ids()) {
-    if (copies.entries().contains(id))
+    if (copies.entries().contains(id) &&
+        copies.entries().at(id).last_departure <= now)
       last = std::max(last, copies.entries().at(id).last_departure);
   }
   return last.time_since_epoch() / std::chrono::microseconds(1);
@@ -88,8 +92,8 @@ void Snapshots::Serve(const std::string& framework_id,
     answer.mutable_volumes(i)->set_snapshot_directory(
         absl::StrCat(parent, "/", lease.name, ".", i));
   }
-  answer.set_last_departure_micros(
-      LastDepartureMicros(context_.copies, question));
+  answer.set_last_departure_micros(LastDepartureMicros(
+      context_.copies, question, context_.environment.clock().WallNow()));
   const int seconds = question.snapshot().excuse_seconds();
   const bool excuses = std::exchange(lease.excuses, seconds > 0) || seconds > 0;
   io::Containers& containers = context_.environment.containers();
