@@ -81,7 +81,7 @@ class ChallengeCheck final : public io::Job {
         http::ParseUrl(is_path ? url_.host + answer.location : answer.location);
     if (next && next->scheme.empty()) next->scheme = url_.scheme;
     // The server dials only the standard ports. No other path has the proof,
-    // and a stranger's server must not choose what Marathon requests.
+    // and an untrusted server must not choose what Marathon requests.
     if (!next || next->target != path_ ||
         next->EffectivePort(0) != (next->scheme == "https" ? 443 : 80))
       return Fail(server + " redirects to another path or port");
