@@ -1,7 +1,9 @@
 """Runs the checks of a release that have not passed yet, as root.
 
 A pass holds for later commits of the same version, but the default tests must
-pass at the last one. The exit status is 0 if all chosen checks have passed.
+pass at the last one. The hunt passes once each run that failed in it is in a
+seeds.txt, as repaired, or in open_seeds.txt. The exit status is 0 if all chosen
+checks have passed.
 """
 
 import argparse
@@ -24,10 +26,11 @@ BAZEL = os.environ.get("QUORATE_BAZEL", "/usr/bin/bazel-4")
 EVENTS = pathlib.Path(".cache/test-events.json")
 # --config=fuzz has both ASan and UBSan, so one build serves several checks.
 CHECKS = {
-    "lint": "./dev lint",
+    "readme": "python3 -m prod.e2e.packages.fresh_machine readme",
     "all": "./dev test --all",
+    "lint": "./dev lint",
     "release": "./dev test --release --test_env=QUORATE_PASSED={passed}",
-    "swarms": "./dev sim --minutes=20 --first_seed={seed}",
+    "hunt": "./dev hunt --minutes=30 --hunt={hunt}",
     "deep-search": "{bazel} run //core/log/paxos:explore -- --deep",
     "chaos": "./dev chaos --minutes=15 --seed={seed}",
     "separate": "{bazel} build --config=O0 --config=separate -k //...",
@@ -38,9 +41,10 @@ CHECKS = {
     **{"fuzz-" + file.stem: f"./dev fuzz {file.stem} --seconds=300"
        for file in sorted(pathlib.Path("fuzz").glob("log*.cc"))},
     "packages": "./dev release --key={key} --output={output}",
-    "readme": "python3 -m prod.e2e.packages.fresh_machine readme",
     "default": "./dev test --full --strict-skips",
 }
+# A hunt that has used its time exits with the status of its worst run.
+HUNT_STATUSES = (0, 1, 3, 4, 5, 6)
 _TAGGED = r"attr(tags, '[\[ ](%s)[,\]]', tests(//...))"
 # These checks get the targets of their query that have not passed yet.
 TARGETS = {
@@ -70,6 +74,8 @@ class Round:
         directory.mkdir(parents=True, exist_ok=True)
         self.journal = directory / "journal.tsv"
         self.journal.touch()
+        self.hunt = directory / "hunt.tsv"
+        self.hunt.touch()
         # The seed stays, so that a failed run is repeated after its repair.
         self.seed = directory / "seed"
         if not self.seed.exists():
@@ -82,9 +88,26 @@ class Round:
         with self.journal.open("a") as journal:
             print(*self.rows[-1], sep="\t", file=journal)
 
+    def hunted(self) -> list[list[str]]:
+        """The columns are commit, swarm, seed, ending and cause."""
+        # A killed hunt may leave an unfinished last line.
+        return [line.split("\t")
+                for line in self.hunt.read_text().split("\n")[:-1]]
+
+    def unsettled(self) -> list[str]:
+        """The failed runs of the hunt that no file of seeds lists."""
+        listed = {" ".join(line.split()[:2])
+                  for file in pathlib.Path("scenarios").rglob("*seeds.txt")
+                  for line in file.read_text().splitlines()}
+        return sorted({f"{swarm} {seed}"
+                       for _, swarm, seed, ending, _ in self.hunted()
+                       if ending != "passed"} - listed)
+
     def state(self, name: str) -> tuple[str, str]:
         commit, outcome = next((row[1:3] for row in reversed(self.rows)
                                 if row[0] == name), ["-", "due"])
+        if outcome == "hunted":
+            return commit, "unsettled" if self.unsettled() else "passed"
         stale = name == "default" and commit != self.commit
         return commit, "due" if stale else outcome
 
@@ -92,6 +115,8 @@ class Round:
         for name in [*CHECKS, *(r[0] for r in self.rows if r[2] == "skipped")]:
             seconds = sum(int(row[3]) for row in self.rows if row[0] == name)
             print("%-18s %-12s %-12s %d s" % (name, *self.state(name), seconds))
+        for run in self.unsettled():
+            print(f"Settle {run}; see ./dev hunt --report {self.hunt}")
 
     def record_tests(self, name: str, due: set[str]) -> None:
         # Bazel may be in the middle of a line.
@@ -105,11 +130,12 @@ class Round:
 
     def execute(self, name: str, key: str) -> str:
         command = [word.format(bazel=BAZEL, seed=self.seed.read_text(), key=key,
-                               output=self.directory / "dist",
+                               output=self.directory / "dist", hunt=self.hunt,
                                passed=self.directory.resolve() / "released.tsv")
                    for word in CHECKS[name].split()]
         due: set[str] = set()
         success = "passed"
+        earlier_runs = len(self.hunted())
         if name in TARGETS:
             due = {label
                    for label in output(BAZEL, "query", TARGETS[name]).split()
@@ -138,6 +164,9 @@ class Round:
                 self.record_tests(name, due)
         if self.interrupted:
             return "interrupted"
+        if name == "hunt" and child.returncode in HUNT_STATUSES:
+            # A failed build has the status 1 too.
+            return "hunted" if len(self.hunted()) > earlier_runs else "failed"
         return "failed" if child.returncode or due else success
 
     def run(self, name: str, key: str) -> None:
@@ -183,7 +212,9 @@ def main(argv: list[str]) -> int:
             names.sort(
                 key=lambda n: checks.state(n) == (checks.commit, "failed"))
             for name in names:
-                if checks.state(name)[1] != "passed" and not checks.interrupted:
+                # Another hunt would draw other seeds, and settle nothing.
+                is_done = checks.state(name)[1] in ("passed", "unsettled")
+                if not is_done and not checks.interrupted:
                     checks.run(name, options.key)
     checks.show()
     return int(any(checks.state(name)[1] != "passed" for name in names))

@@ -11,6 +11,10 @@ DEV = """#!/bin/bash
 [ $1 != query ] || exec echo //:dev //:fix
 echo "$*" >>.cache/calls
 [ $1 != chaos ] || kill $PPID
+if [ $1 = hunt ]; then
+  [ ! -e fix ] || printf 'c\\tS\\t%s\\t%s\\t\\n' 1 passed 2 stuck 3 crash >>${3#*=}
+  exit 1
+fi
 for label in "${@:3}"; do
   [ ! -e "${label#//:}" ] || echo '{"id": {"testSummary": {"label": "'$label'"\
 }}, "testSummary": {"overallStatus": "PASSED"}}'
@@ -29,13 +33,24 @@ class RoundTest(unittest.TestCase):
         self.assertEqual(release_checks.main(names.split()), status)
         self.assertRegex(log.read_text(), "^%s$" % "\n".join(calls))
 
-    def test_only_what_has_not_passed_is_repeated(self):
+    def setUp(self):
         directory = self.enterContext(tempfile.TemporaryDirectory())
         self.enterContext(contextlib.chdir(directory))
         release_checks.BAZEL = "./dev"
         pathlib.Path("dev").write_text(DEV)
         self.commit("""git init -q; chmod +x dev; mkdir -p core/build .cache
             echo .cache >.gitignore; echo '"1.0"' >core/build/release.h""")
+
+    def test_a_hunt_passes_once_its_failures_are_listed(self):
+        self.expect("hunt", 1, "hunt --minutes=30 .*")  # It does not build.
+        self.commit("touch fix")
+        self.expect("hunt", 1, "hunt --minutes=30 .*")
+        self.commit("mkdir scenarios; echo S 2 a=1 >scenarios/seeds.txt")
+        self.expect("hunt", 1)
+        self.commit("echo S 3 >scenarios/open_seeds.txt")
+        self.expect("hunt", 0)
+
+    def test_only_what_has_not_passed_is_repeated(self):
         self.expect("chaos lint", 1, "chaos .*")  # It is interrupted.
         names, default = "lint all default", "test --full --strict-skips"
         self.expect(names, 1, "lint", "test --all //:dev //:fix", default)

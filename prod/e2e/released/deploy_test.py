@@ -1,5 +1,6 @@
 """An earlier `mesos deploy` against today's Marathon, and the reverse."""
 
+import os
 import pathlib
 import shutil
 import tempfile
@@ -9,20 +10,19 @@ from prod.e2e.formats import released
 from prod.e2e.harness.harness import await_true
 from prod.e2e.marathon.fixture import ERROR, OK, MarathonTest
 
+RELEASE = os.environ["QUORATE_RELEASE"]
+COMMIT = released.TESTED[RELEASE]
 SERVICE = "{image: 127.0.0.1:1/unused, scale: 0, network_mode: host%s}"
 
 
-class Command31Test(MarathonTest):
-    RELEASE = released.VERSION_3_1
-
+class EarlierCommandTest(MarathonTest):
     def deploy_as_before(self, volume, others, *flags, status=OK):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         pathlib.Path(folder, "compose.yaml").write_text(
             f"volumes: {{{volume}: {{}}}}\nservices:\n  db: "
             + SERVICE % f", volumes: ['{volume}:/data']"
             + "".join(f"\n  {name}: " + SERVICE % "" for name in others))
-        older = self.mesos.but(
-            program=released.programs(self.RELEASE) / "mesos")
+        older = self.mesos.but(program=released.programs(COMMIT) / "mesos")
         older("deploy", folder, "--project=shop", *flags, status=status)
         self.await_deployments()
 
@@ -47,29 +47,14 @@ class Command31Test(MarathonTest):
                     "/shop/row")
 
 
-class Command32Test(Command31Test):
-    RELEASE = released.VERSION_3_2
-
-
-class Command33Test(Command31Test):
-    RELEASE = released.VERSION_3_3
-
-
-class Command34Test(Command31Test):
-    RELEASE = released.VERSION_3_4
-
-
-class Marathon32Test(MarathonTest):
-    RELEASE = released.VERSION_3_2
-
+class EarlierMarathonTest(MarathonTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
         marathon = cls.cluster.frameworks[0]
         marathon.stop(10)
         (cls.cluster.bin / "marathon").unlink()
-        shutil.copy(released.programs(cls.RELEASE) / "marathon",
-                    cls.cluster.bin)
+        shutil.copy(released.programs(COMMIT) / "marathon", cls.cluster.bin)
         marathon.launch(cls.cluster.bin, cls.cluster.layout.url)
         await_true("Marathon serves", marathon.serves)
 
@@ -87,25 +72,14 @@ class Marathon32Test(MarathonTest):
         deploy("'row:/data'", "--replace-volumes")
         deploy("'row:/data:ro'")
 
-
-class Marathon33Test(Marathon32Test):
-    RELEASE = released.VERSION_3_3
-
-
-class Marathon34Test(Marathon32Test):
-    RELEASE = released.VERSION_3_4
-
-
-class Marathon31Test(Marathon32Test):
-    RELEASE = released.VERSION_3_1
-
-    def test_a_udp_port_that_would_stay_closed_is_refused(self):
-        folder = self.enterContext(tempfile.TemporaryDirectory())
-        pathlib.Path(folder, "compose.yaml").write_text(
-            "name: tftp\nservices:\n  server: {image: 127.0.0.1:1/unused, "
-            "scale: 0, ports: ['6969:69/udp']}")
-        self.assertIn("upgrade the cluster first", self.mesos.run(
-            "deploy --dry-run", folder, status=None).stderr)
+    if RELEASE == "3.1":
+        def test_a_udp_port_that_would_stay_closed_is_refused(self):
+            folder = self.enterContext(tempfile.TemporaryDirectory())
+            pathlib.Path(folder, "compose.yaml").write_text(
+                "name: tftp\nservices:\n  server: {image: 127.0.0.1:1/unused, "
+                "scale: 0, ports: ['6969:69/udp']}")
+            self.assertIn("upgrade the cluster first", self.mesos.run(
+                "deploy --dry-run", folder, status=None).stderr)
 
 
 if __name__ == "__main__":

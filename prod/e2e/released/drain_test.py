@@ -1,6 +1,7 @@
 """Today's drain, leave and rebalance beside servers of earlier releases."""
 
 import json
+import os
 import shutil
 import unittest
 
@@ -10,12 +11,14 @@ from prod.e2e.marathon import fixture
 from prod.e2e.security.renewal_test import Host, JoinedHostsTest
 from prod.local import cluster as local
 
+RELEASE = os.environ["QUORATE_RELEASE"]
+COMMIT = released.TESTED[RELEASE]
+# Masters of 3.1 store no drain, and its Marathon cannot take part in one.
+STORED = (["succeeded", "succeeded", "unsupported", "succeeded"]
+          if RELEASE == "3.1" else ["succeeded"] * 8)
 
-class MixedReleases31Test(fixture.MarathonTest):
-    RELEASE = released.VERSION_3_1
-    # Masters of 3.1 store no drain, and its Marathon cannot take part in one.
-    STORED = ["succeeded", "succeeded", "unsupported", "succeeded"]
 
+class MixedReleasesTest(fixture.MarathonTest):
     def command(self, *words, **expected):
         return self.mesos(*words, f"--master={HOST}:{self.master}", **expected)
 
@@ -42,7 +45,7 @@ class MixedReleases31Test(fixture.MarathonTest):
 
     def test_each_mix_moves_instances_and_keeps_the_stored_drains(self):
         self.master = self.cluster.layout.master_port(0)
-        old, new = released.programs(self.RELEASE), RUNFILES / "prod"
+        old, new = released.programs(COMMIT), RUNFILES / "prod"
         self.deploy("PUT", "/v2/apps/web", fixture.sleeper(
             "/web", instances=2, constraints=[["rack", "GROUP_BY"]]))
         agent = self.places()[0]
@@ -57,31 +60,16 @@ class MixedReleases31Test(fixture.MarathonTest):
             self.command("operations")
         stored = local.get_json(self.master, "/maintenance/drains")
         self.assertEqual([each["state"] for each in stored["operations"]],
-                         self.STORED)
+                         STORED)
 
 
-class MixedReleases32Test(MixedReleases31Test):
-    RELEASE = released.VERSION_3_2
-    STORED = ["succeeded"] * 8
-
-
-class MixedReleases33Test(MixedReleases32Test):
-    RELEASE = released.VERSION_3_3
-
-
-class MixedReleases34Test(MixedReleases32Test):
-    RELEASE = released.VERSION_3_4
-
-
-class MixedHosts31Test(JoinedHostsTest):
-    RELEASE = released.VERSION_3_1
-
+class MixedHostsTest(JoinedHostsTest):
     def start(self, program, flags, port):
         if program != self.older:
             return super().start(program, flags, port)
         return super().start(program, flags, port, wrapper=[
             "sh", "-c", 'shift; exec "$0" "$@"',
-            str(released.programs(self.RELEASE) / program)])
+            str(released.programs(COMMIT) / program)])
 
     def leave_beside(self, older):
         self.older = older
@@ -101,18 +89,6 @@ class MixedHosts31Test(JoinedHostsTest):
 
     def test_a_host_leaves_beside_an_older_marathon(self):
         self.leave_beside("marathon")
-
-
-class MixedHosts32Test(MixedHosts31Test):
-    RELEASE = released.VERSION_3_2
-
-
-class MixedHosts33Test(MixedHosts31Test):
-    RELEASE = released.VERSION_3_3
-
-
-class MixedHosts34Test(MixedHosts31Test):
-    RELEASE = released.VERSION_3_4
 
 
 if __name__ == "__main__":
