@@ -68,7 +68,10 @@ class CommandTest(unittest.TestCase):
         self.assertIn("<svg", page.read_text())
         self.assertEqual(self.report("--events", events, "--parallel=1"),
                          self.report("--events", events, "--parallel=3"))
-        self.simulate("--lose=rack:r1", "--minimum=100%", status=BELOW_MINIMUM)
+        self.assertIn("2 MISSED", self.simulate(
+            "--lose=rack:r1", "--minimum=100%", "--html", page,
+            status=BELOW_MINIMUM))
+        self.assertIn("<td>below 2</td>", page.read_text())
         self.simulate("--scale=api=1000", status=DEGRADED)
 
     def test_a_last_wait_follows_each_loss(self):

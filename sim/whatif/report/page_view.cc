@@ -126,7 +126,7 @@ void AddHtmlApps(const Outcome& outcome, std::string& out) {
   axis.AddLabels(out);
   out += "</th></tr></thead><tbody>\n";
   for (const AppResult& app : outcome.apps()) {
-    const std::vector<std::string> cells = AppRow(app);
+    const std::vector<std::string> cells = AppRow(app, Medium::kPage);
     StrAppend(&out, R"(<tr class=")", Verdict_Name(app.verdict()),
               R"("><th scope="row">)", Html(cells[0]), "</th>");
     for (size_t i = 1; i < cells.size(); ++i) {

@@ -55,7 +55,7 @@ void AddOutcome(const Outcome& outcome, std::string& out) {
   cli::Table table(columns);
   const size_t count = outcome.apps().size();
   for (size_t i = 0; i < count && i < kMaxTextRows; ++i) {
-    table.Add(AppRow(outcome.apps(static_cast<int>(i))));
+    table.Add(AppRow(outcome.apps(static_cast<int>(i)), Medium::kText));
   }
   out += '\n';
   for (const std::string& line : table.Lines()) {

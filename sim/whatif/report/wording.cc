@@ -186,20 +186,22 @@ Texts AppColumns() {
   return {"APP", "BEFORE", "FEWEST", "FOR", "MINIMUM", "AFTER", "COMPLETE"};
 }
 
-Texts AppRow(const AppResult& app) {
+Texts AppRow(const AppResult& app, Medium medium) {
+  const bool is_page = medium == Medium::kPage;
   const bool stays =
       !app.has_recovered_at() && app.after().low() == app.fewest().low();
-  return {
-      app.id(),
-      StrCat(app.before()),
-      CountRange(app.fewest()),
-      app.fewest().low() >= app.before() ? "-"
-      : stays                            ? "the rest"
-                                         : TimeRange(app.seconds_at_fewest()),
-      StrCat(app.minimum(), app.verdict() == BELOW_MINIMUM ? " MISSED" : ""),
-      StrCat(CountRange(app.after()), " of ", app.wanted()),
-      app.has_recovered_at() ? "after " + TimeRange(app.recovered_at())
-                             : "never"};
+  return {app.id(),
+          StrCat(app.before()),
+          CountRange(app.fewest()),
+          app.fewest().low() >= app.before() ? "-"
+          : stays ? (is_page ? "until the end" : "the rest")
+                  : TimeRange(app.seconds_at_fewest()),
+          app.verdict() != BELOW_MINIMUM ? StrCat(app.minimum())
+          : is_page                      ? StrCat("below ", app.minimum())
+                                         : StrCat(app.minimum(), " MISSED"),
+          StrCat(CountRange(app.after()), " of ", app.wanted()),
+          app.has_recovered_at() ? "after " + TimeRange(app.recovered_at())
+                                 : "never"};
 }
 
 std::vector<Section> Findings(const Outcome& outcome) {

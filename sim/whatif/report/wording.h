@@ -35,7 +35,9 @@ std::string DependenceOnGuesses(const Outcome& worst);
 
 // The first column is the id.
 std::vector<std::string> AppColumns();
-std::vector<std::string> AppRow(const AppResult& app);
+// The text keeps its released words, which scripts may search for.
+enum class Medium { kText, kPage };
+std::vector<std::string> AppRow(const AppResult& app, Medium medium);
 
 // All that `outcome` has besides the table of apps. No section is empty.
 std::vector<Section> Findings(const Outcome& outcome);
