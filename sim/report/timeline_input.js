@@ -90,11 +90,11 @@ function pairsOf(item) {
 }
 
 function rowFor(item, className,
-                words = `${names[item.subject]} ${wordsOf(item)}`) {
+                words = `${names[item.subject]} ${wordsOf(item)}`, t = item.t) {
   const row = element("li");
   const button = element("button");
   button.type = "button";
-  button.append(element("span", timeText(item.t, 4), "when mono"),
+  button.append(element("span", timeText(t, 4), "when mono"),
     element("span", words, className));
   button.addEventListener("click", () => { choose(item); reveal(item); });
   row.append(button);
@@ -348,7 +348,7 @@ function buildLabels() {
 
 function buildHighlightList() {
   const items = highlights.slice(-HIGHLIGHT_LIMIT).map(
-    ({item, class: kind, words}) => rowFor(item, kind, words));
+    ({item, class: kind, words, t}) => rowFor(item, kind, words, t));
   if (run.failed) {
     items.push(element("li", `${timeText(END, 4)}  ${run.verdict}`, "fail"));
   }
