@@ -107,8 +107,7 @@ client::VolumeRecord FindWayBack(const Call& call, const std::string& volume,
     }
     return found;
   }
-  // A service that is being removed runs on, but takes no command.
-  if (service && state.catalog.FindSpec(service->id)) {
+  if (service) {
     const int index = ReplicaOfVolume(*service, volume);
     found.replica = ReplicaName(service->id, index);
     found.all_replicas_lost = HasLostAllReplicas(state, *service);

@@ -42,8 +42,8 @@ bool RunAsAdvised(Model& m, const std::string& line) {
 
 // A name without a slash needs Chronos too.
 bool ReadAsAdvised(Model& m, const std::string& line) {
-  // These also fail when they have something to report.
-  if (line.starts_with("status") || line == "version")
+  // This command also fails when it has something to report.
+  if (line.starts_with("status"))
     return !m.stack.mesos.Run(line).output.empty();
   return RunAsAdvised(m, line) || FactsOfJobs(m) != 0;
 }
@@ -112,7 +112,7 @@ constexpr struct WayToFollow {
      LeaveAdvice},
     // The next checkpoint asks for a commit that waits.
     {"follow news --now", LeaveAdvice},
-    {"agents|apps|jobs|roles|status*|version|operations|follow *|replicas /*|"
+    {"agents|apps|jobs|roles|status*|operations|follow *|replicas /*|"
      "volume list*|volume show /*|volume transfers*|why *",
      ReadAsAdvised},
     {"logs *", ReadOutputAsAdvised},
@@ -129,7 +129,7 @@ constexpr struct WayToFollow {
     // The simulator lacks these commands.
     {"backup --schedule|cp *|help *|hosts|https*|init|join|keys|label "
      "*|recover|"
-     "migrate *|reinitialize|security *|settings*",
+     "migrate *|reinitialize|security *|settings*|version",
      LeaveAdvice},
 };
 

@@ -46,8 +46,16 @@ Data::Data(Stack& stack, Checks& checks) : stack_(stack), checks_(checks) {
 }
 
 void Data::OnStarted(const Instance& instance, const Volume& description) {
-  Volume& volume =
-      volumes.try_emplace(description.name, description).first->second;
+  const auto [place, is_new] =
+      volumes.try_emplace(description.name, description);
+  Volume& volume = place->second;
+  // A replica that joins a restore of its service returns with the others if
+  // that is undone, and its former volume is empty.
+  for (const auto& [name, other] : volumes) {
+    if (is_new && volume.replica > 0 && other.app == volume.app &&
+        other.requested.contains(0))
+      volume.requested.insert(0);
+  }
   if (auto early = early_backups_.extract(volume.name))
     volume.unfinished = std::move(early.mapped());
   if (given_up_.contains(instance.spec.id)) return;

@@ -191,12 +191,13 @@ void RestartLeaders(Model& m) {
   // No kept volume may expire between the two readings.
   if (m.Knob("steps-expiry") != 0 && m.has_transfers)
     m.stack.world.RunFor(kShortRetention + kPeriod);
-  // That wait and the minimum uptime after it outlast a cancelled deployment.
-  m.checks.Await("the wait for a late port ends", kRecoveryTime, [&] {
+  // These waits outlast a cancelled deployment, or the cause of a failure.
+  m.checks.Await("every wait of an instance ends", kRecoveryTime, [&] {
     const std::string apps = json::ToText(m.Ask("/v2/quorate/apps"));
     const bool is_waiting = absl::StrContains(apps, "does not listen") ||
                             absl::StrContains(apps, "not yet listening") ||
-                            absl::StrContains(apps, "not yet up for");
+                            absl::StrContains(apps, "not yet up for") ||
+                            absl::StrContains(apps, " delayed for ");
     return is_waiting ? apps : "";
   });
   const std::string changes = ChangesAfter(m.stack, m.client, m.random(), [&] {

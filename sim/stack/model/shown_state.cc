@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "core/chronos/http/api.h"
 #include "core/marathon/http/api.h"
 
@@ -417,6 +418,21 @@ std::vector<std::string> ReleasedReservations(Stack& stack) {
   return places;
 }
 
+// Marathon keeps a role that its last definition has left, until it restarts.
+void DisregardUnusedRoles(Stack& stack, ShownState& shown) {
+  for (absl::string_view line : shown.Lost()) {
+    if (!absl::ConsumePrefix(&line, "master /roles .roles[")) continue;
+    const absl::string_view role = line.substr(0, line.find(','));
+    const auto groups = stack.mesos.Marathon({.target = "/v2/groups"});
+    if (role == "*" || !groups.ok() ||
+        absl::StrContains(json::ToText(*groups),
+                          absl::StrCat(R"("role":")", role, "\"")))
+      continue;
+    shown.Disregard(absl::StrCat(".roles[", role, ","));
+    shown.Disregard(",marathon,].roles");
+  }
+}
+
 }  // namespace
 
 std::string ChangesAfter(Stack& stack, ApiClient& client, io::Random& random,
@@ -439,6 +455,7 @@ std::string ChangesAfter(Stack& stack, ApiClient& client, io::Random& random,
     stack.world.RunFor(i < 4 ? 1s : 6s);
     shown.ReadAgain();
   }
+  DisregardUnusedRoles(stack, shown);
   std::vector<std::string> lost = shown.Lost();
   lost.resize(std::min<size_t>(lost.size(), 10));
   return absl::StrJoin(lost, "\n");

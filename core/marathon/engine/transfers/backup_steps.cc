@@ -458,9 +458,9 @@ Transfer::Done Transfer::Seal() {
   if (rivals.one_runs) {
     record_.add_warnings(
         absl::StrCat(problems::kSecondCopy, "; ", problems::kSecondCopyRemedy));
-  } else if (foreign.size() > rivals.backups.size()) {
-    record_.add_warnings(backup::kSharedLocation);
   }
+  if (foreign.size() > rivals.backups.size())
+    record_.add_warnings(backup::kSharedLocation);
   const int own = static_cast<int>(kept.size());
   kept.insert(kept.begin(), foreign.begin(), foreign.end());
   record_.mutable_kept_backups()->Assign(

@@ -79,7 +79,9 @@ bool IsReplicaVolume(const State& state, const std::string& volume) {
 
 RunSpecPtr ReplicatedUserOf(const State& state, const std::string& volume) {
   for (const auto& [id, workload] : state.workloads) {
-    if (WantedReplicaOf(workload, volume) > 0 && workload.active->instances > 1)
+    // An app that is being removed runs on, but takes no command.
+    if (WantedReplicaOf(workload, volume) > 0 &&
+        workload.active->instances > 1 && state.catalog.FindSpec(id))
       return workload.active;
   }
   return nullptr;
