@@ -32,6 +32,10 @@ def _sizes(host: machine.Machine) -> dict[str, float]:
     return sizes
 
 
+def _processes(host: machine.Machine) -> str:
+    return host.run("systemctl show -p Id -p MainPID " + " ".join(DAEMONS))
+
+
 def _use(host: machine.Machine, numbers: range, failed: list[int]) -> None:
     """Adds to `failed`, because a few failures must not cost the figures."""
     def use(project: int) -> None:
@@ -69,10 +73,13 @@ def measure(counts: list[int]) -> None:
                     systemctl restart mesos-agent""")
         founded.write(host, {f"shop{each}/compose.yaml": json.dumps(project)
                              for each in range(PROJECTS)})
+        processes = _processes(host)
         print(f"at first: {_sizes(host)}", file=sys.stderr)
         for done, count in zip([0, *counts], counts):
             _use(host, range(done, count), failed)
             time.sleep(SETTLING_SECONDS)
+            if _processes(host) != processes:
+                sys.exit("a daemon has restarted, so its size means nothing")
             columns.append(_sizes(host))
             print(f"after {count}: {columns[-1]}", file=sys.stderr)
     print("| MiB after |", *(f"{count} |" for count in counts), "ratio |")

@@ -1,9 +1,11 @@
 #include "prod/environment.h"
 
 #include <glog/logging.h>
+#include <malloc.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 
@@ -40,6 +42,18 @@ std::unique_ptr<io::Network> TlsLayer(EventLoop* loop, io::Network& plain,
   return nullptr;
 }
 
+// glibc keeps the memory that a snapshot or a recovery has freed, so a daemon
+// would stay at its largest size. The instants are among those of the watchdog,
+// so that the host wakes no more often.
+void TrimHeapPeriodically(EventLoop* loop, io::Timer& timer) {
+  constexpr io::Duration kInterval = std::chrono::minutes(1);
+  timer = loop->RunAfter(kInterval - loop->Now().time_since_epoch() % kInterval,
+                         [loop, &timer] {
+                           malloc_trim(0);
+                           TrimHeapPeriodically(loop, timer);
+                         });
+}
+
 }  // namespace
 
 Environment::Environment(EventLoop* loop, const EnvironmentOptions& options)
@@ -63,6 +77,8 @@ void Environment::Exit(int code, absl::string_view message) {
 }
 
 void Environment::Run() {
+  io::Timer trim;
+  TrimHeapPeriodically(loop_, trim);
   loop_->Run();
   coordination_.CloseSessions();
   google::FlushLogFiles(google::GLOG_INFO);

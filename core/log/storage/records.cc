@@ -27,6 +27,13 @@ constexpr size_t kIdBytes = 16;
 // checksum, state, cluster, position, round, member.
 constexpr size_t kRecordHeaderBytes = 4 + 1 + kIdBytes + 8 + 8 + kIdBytes;
 constexpr size_t kMemtableBytes = 8 << 20;
+// Only a busy log gains from a large memtable, and a quiet one would grow for
+// weeks to fill it. So this many writes go into a table once they have this
+// size.
+constexpr uint64_t kQuietWrites = 256;
+constexpr uint64_t kSmallMemtableBytes = 1 << 20;
+// Each open table holds a descriptor and its index.
+constexpr int kMaxOpenTables = 128;
 constexpr size_t kTableBlockBytes = 32 << 10;
 // A checkpoint of fewer bursts is not worth a table of its own.
 constexpr uint64_t kBurstsPerTable = 4;
@@ -180,6 +187,7 @@ leveldb::Options OptionsOf(LevelDbEnv* env) {
   options.write_buffer_size = kMemtableBytes;
   options.max_file_size = kMemtableBytes;
   options.block_size = kTableBlockBytes;
+  options.max_open_files = kMaxOpenTables;
   return options;
 }
 
@@ -244,6 +252,7 @@ absl::Status Records::Write(leveldb::DB& db,
   if (!status.ok()) return status;
   status = env_.Take(db.Write(options, batch));
   const bool flushes = env_.has_scheduled();
+  if (flushes) memtable_bytes_ = memtable_writes_ = 0;
   env_.Drain();
   if (status.ok() && options.sync && flushes && env_.Full().ok()) {
     // LevelDB does not sync its old log when it switches memtables, so earlier
@@ -330,6 +339,8 @@ absl::Status Records::Build(leveldb::DB* source, uint64_t begin, uint64_t end,
   if (!status.ok()) return status;
   leveldb::Options options = OptionsOf(&env_);
   options.create_if_missing = true;
+  // The allocator would keep the memory of a large memtable after the copy.
+  if (source != nullptr) options.write_buffer_size = kSmallMemtableBytes;
   leveldb::DB* db = nullptr;
   status = env_.Take(leveldb::DB::Open(options, path_ + kNew, &db));
   std::unique_ptr<leveldb::DB> target(db);
@@ -492,7 +503,16 @@ absl::Status Records::Absorb(const std::vector<LearnedEntry>& entries) {
     batch.Put(KeyOf(learned.position), scratch_);
   }
   absorbed_bytes_ += batch.ApproximateSize();
-  return Outcome(Write(*db_, {}, &batch));
+  memtable_bytes_ += batch.ApproximateSize();
+  ++memtable_writes_;
+  absl::Status status = Write(*db_, {}, &batch);
+  // A disk that was just full may lack the space for a table.
+  if (status.ok() && !reopened_ && memtable_writes_ >= kQuietWrites &&
+      memtable_bytes_ >= kSmallMemtableBytes) {
+    absorbed_bytes_ = 0;
+    status = Write(*db_, {}, nullptr);
+  }
+  return Outcome(status);
 }
 
 bool Records::IsLearned(uint64_t position) {

@@ -112,8 +112,11 @@ class Records {
   bool tolerant_ = false;
   uint64_t burst_bytes_ = 0;
   // What has happened since the last checkpoint.
-  uint64_t absorbed_bytes_ = 0;
+  uint64_t absorbed_bytes_ = 0;  // Without those in a small memtable's table.
   bool reopened_ = false;
+  // What was absorbed since the last table was written.
+  uint64_t memtable_bytes_ = 0;
+  uint64_t memtable_writes_ = 0;
 };
 
 }  // namespace quorate::log

@@ -112,5 +112,30 @@ TEST(Checkpoint, WritesATableInBursts) {
   EXPECT_LT(most_unsynced, 2 * options.burst_bytes);
 }
 
+// Returns the number of tables after 4 MiB of entries.
+size_t TablesAfterWritesOf(size_t entry_bytes) {
+  sim::FileSystem files;
+  WatchedDisk disk(files);
+  EXPECT_TRUE(disk.disk().MakeDirectories(kLogDirectory).ok());
+  Records records(disk.disk(), kLogDirectory, kCluster);
+  EXPECT_TRUE(records.Open().ok());
+  const Entry entry = EntryOf(std::string(entry_bytes, 'x'));
+  const uint64_t count = (4 << 20) / entry_bytes;
+  for (uint64_t position = 0; position < count; ++position) {
+    EXPECT_TRUE(records.Absorb({{position, {1, kMe}, entry}}).ok());
+    // Such a checkpoint only syncs.
+    if (position % 100 == 0) EXPECT_TRUE(records.Checkpoint({}).ok());
+  }
+  EXPECT_EQ(records.Read(0, count, 8 << 20)->entries.size(), count);
+  return std::ranges::count_if(
+      *disk.disk().List(std::string(kLogDirectory) + "/records"),
+      [](const std::string& name) { return name.ends_with(".ldb"); });
+}
+
+TEST(Memtable, StaysSmallUnlessTheLogIsBusy) {
+  EXPECT_EQ(TablesAfterWritesOf(2 << 10), 4);
+  EXPECT_EQ(TablesAfterWritesOf(256 << 10), 0);
+}
+
 }  // namespace
 }  // namespace quorate::log
