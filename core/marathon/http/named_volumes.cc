@@ -196,7 +196,7 @@ void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
   std::vector<std::string> apps = AppsUsing(call.state(), copy.name);
   std::erase_if(apps, [&](const std::string& id) { return !call.Reads(id); });
   out.Put("apps", apps);
-  const RunSpecPtr app = ReplicatedUserOf(call.state(), copy.name);
+  const RunSpecPtr app = ReplaceableUserOf(call.state(), copy.name);
   if (app && call.Reads(app->id))
     out.Put("replica", ReplicaName(app->id, ReplicaOfVolume(*app, copy.name)));
   const AgentTable& agents = call.state().agents;

@@ -131,7 +131,7 @@ client::VolumeRecord FindWayBack(const Call& call, const std::string& volume,
 void PutWayBack(const Call& call, const std::string& volume,
                 const std::string& copy, ObjectWriter& out) {
   const client::VolumeRecord found =
-      FindWayBack(call, volume, copy, ReplicatedUserOf(call.state(), volume));
+      FindWayBack(call, volume, copy, ReplaceableUserOf(call.state(), volume));
   if (found.all_replicas_lost) out.Put("allReplicasLost", true);
   if (found.no_backup) out.Put("noBackup", true);
   if (found.several_backups) out.Put("severalBackups", true);

@@ -53,7 +53,7 @@ void Data::OnStarted(const Instance& instance, const Volume& description) {
   // that is undone, and its former volume is empty.
   for (const auto& [name, other] : volumes) {
     if (is_new && volume.replica > 0 && other.app == volume.app &&
-        other.requested.contains(0))
+        other.is_in_service_restore)
       volume.requested.insert(0);
   }
   if (auto early = early_backups_.extract(volume.name))

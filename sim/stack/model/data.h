@@ -48,6 +48,7 @@ struct Volume {
   // The other moments that the user has asked for, and may still get.
   Rows requested;
   bool latest_is_requested = false;
+  bool is_in_service_restore = false;  // Such a restore may still be undone.
   // The user has allowed a second writer if the host of this one is silent.
   bool may_be_given_up = false;
   // It may have been discarded, so that its next writer finds it empty.

@@ -152,6 +152,7 @@ void CheckCopies(Model& m, Volume& volume) {
   volume.may_be_missing &= volume.writer->ended.has_value();
   volume.requested = volume.may_be_missing ? Rows{0} : Rows{};
   volume.latest_is_requested = volume.may_be_given_up = false;
+  volume.is_in_service_restore = false;
   Rows lost = volume.replaced;
   lost.erase(0);
   if (lost.empty() || m.Knob("steps-expiry") != 0) return;

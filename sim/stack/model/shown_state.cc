@@ -429,7 +429,7 @@ void DisregardUnusedRoles(Stack& stack, ShownState& shown) {
                           absl::StrCat(R"("role":")", role, "\"")))
       continue;
     shown.Disregard(absl::StrCat(".roles[", role, ","));
-    shown.Disregard(",marathon,].roles");
+    shown.Disregard(absl::StrCat("'", role, "'"));
   }
 }
 

@@ -275,7 +275,7 @@ bool RestoreService(Model& m) {
     findings[each->name] = each->found.size();
     if (!m.is_authorized()) continue;
     m.Disturb(app);
-    each->may_be_missing = true;
+    each->may_be_missing = each->is_in_service_restore = true;
     each->may_be_given_up |= is_off;
     each->requested.insert(0);
     if (each->name == backup.volume || each->replica == 1)
@@ -653,7 +653,7 @@ void PermitRestoreOfLost(Model& m, Volume& volume) {
       rows.merge(Rows(LatestOf(each).rows));
   }
   if (rows.empty()) return;
-  volume.may_be_missing = true;
+  volume.may_be_missing = volume.is_in_service_restore = true;
   volume.requested.insert(0);
   volume.requested.merge(rows);
 }

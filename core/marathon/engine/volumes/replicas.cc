@@ -79,12 +79,15 @@ bool IsReplicaVolume(const State& state, const std::string& volume) {
 
 RunSpecPtr ReplicatedUserOf(const State& state, const std::string& volume) {
   for (const auto& [id, workload] : state.workloads) {
-    // An app that is being removed runs on, but takes no command.
-    if (WantedReplicaOf(workload, volume) > 0 &&
-        workload.active->instances > 1 && state.catalog.FindSpec(id))
+    if (WantedReplicaOf(workload, volume) > 0 && workload.active->instances > 1)
       return workload.active;
   }
   return nullptr;
+}
+
+RunSpecPtr ReplaceableUserOf(const State& state, const std::string& volume) {
+  RunSpecPtr app = ReplicatedUserOf(state, volume);
+  return app && state.catalog.FindSpec(app->id) ? app : nullptr;
 }
 
 bool ReplicaServes(const Workload& workload, const std::string& volume) {

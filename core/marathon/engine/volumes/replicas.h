@@ -25,6 +25,9 @@ bool IsTakenByOtherReplicas(const State& state, const RunSpec& spec, int index,
 bool IsReplicaVolume(const State& state, const std::string& volume);
 // The app that runs one of several replicas on `volume`, or null.
 RunSpecPtr ReplicatedUserOf(const State& state, const std::string& volume);
+// The same for advice. An app that is being removed runs on, but takes no
+// command, so this leaves it out.
+RunSpecPtr ReplaceableUserOf(const State& state, const std::string& volume);
 // True unless the replica that has `volume` should run, and is not available.
 bool ReplicaServes(const Workload& workload, const std::string& volume);
 // True if an app cannot do without the replica that has `volume` just now.
