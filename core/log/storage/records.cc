@@ -28,12 +28,10 @@ constexpr size_t kIdBytes = 16;
 constexpr size_t kRecordHeaderBytes = 4 + 1 + kIdBytes + 8 + 8 + kIdBytes;
 constexpr size_t kMemtableBytes = 8 << 20;
 // Only a busy log gains from a large memtable, and a quiet one would grow for
-// weeks to fill it. So this many writes go into a table once they have this
-// size.
+// weeks to fill it. So a memtable that has both this many writes and this size
+// becomes a table.
 constexpr uint64_t kQuietWrites = 256;
 constexpr uint64_t kSmallMemtableBytes = 1 << 20;
-// Each open table holds a descriptor and its index.
-constexpr int kMaxOpenTables = 128;
 constexpr size_t kTableBlockBytes = 32 << 10;
 // A checkpoint of fewer bursts is not worth a table of its own.
 constexpr uint64_t kBurstsPerTable = 4;
@@ -187,7 +185,6 @@ leveldb::Options OptionsOf(LevelDbEnv* env) {
   options.write_buffer_size = kMemtableBytes;
   options.max_file_size = kMemtableBytes;
   options.block_size = kTableBlockBytes;
-  options.max_open_files = kMaxOpenTables;
   return options;
 }
 
