@@ -107,7 +107,8 @@ class Round:
         commit, outcome = next((row[1:3] for row in reversed(self.rows)
                                 if row[0] == name), ["-", "due"])
         if outcome == "hunted":
-            return commit, "unsettled" if self.unsettled() else "passed"
+            verdict = "unsettled" if self.unsettled() else "passed"
+            return commit, verdict if self.hunted() else "due"
         stale = name == "default" and commit != self.commit
         return commit, "due" if stale else outcome
 

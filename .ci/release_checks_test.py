@@ -49,6 +49,8 @@ class RoundTest(unittest.TestCase):
         self.expect("hunt", 1)
         self.commit("echo S 3 >scenarios/open_seeds.txt")
         self.expect("hunt", 0)
+        next(pathlib.Path(".cache").rglob("hunt.tsv")).unlink()
+        self.expect("hunt", 0, "hunt --minutes=30 .*")
 
     def test_only_what_has_not_passed_is_repeated(self):
         self.expect("chaos lint", 1, "chaos .*")  # It is interrupted.

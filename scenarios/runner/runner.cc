@@ -112,12 +112,13 @@ class Runner {
     }
     progress_.Clear();
     if (options_.shows() && !options_.one_run()) ShowFirstFailure();
-    const bool written = (!options_.hashes || WriteHashes()) && recorded_.ok();
+    const bool written = !options_.hashes || WriteHashes();
     if (!recorded_.ok()) absl::FPrintF(stderr, "%s\n", recorded_.message());
     ShrinkFirstFailure();
     PrintResult();
     const int code = ExitCodeOf(totals_.worst());
-    return code == 0 && !written ? kExitUsage : code;
+    // A hunt is judged by its file, which may lack the failure.
+    return (code == 0 && !written) || !recorded_.ok() ? kExitUsage : code;
   }
 
  private:
