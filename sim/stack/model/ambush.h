@@ -24,6 +24,7 @@ class Ambush {
   // It hits the master if the master carries the command out.
   void Prepare(bool is_masters_work);
   void OnProcessEnded();
+  void CallOff() { plan_.reset(); }
   bool is_striking() const { return is_striking_; }
 
  private:

@@ -35,6 +35,7 @@ class OnWorkingHosts {
   explicit OnWorkingHosts(Model& m)
       : m_(m), had_faults_(m.stack.faults.active()) {
     ReleaseLastingFault(m);
+    m.ambush.CallOff();
     Recover(m);
   }
   ~OnWorkingHosts() {
