@@ -136,7 +136,9 @@ ServiceObservations::Primary ObservePrimary(const Workload& workload) {
   using enum ServiceObservations::Primary;
   if (!workload.service_record.unproven || !RoutesToPrimary(workload.instances))
     return kNoElection;
-  if (PrimaryOf(workload.instances) != nullptr) return kElected;
+  if (const Instance* primary = PrimaryOf(workload.instances))
+    return ProcessStateOf(*primary) == InstanceObservation::kSilent ? kAway
+                                                                    : kElected;
   return workload.service_record.was_reachable ? kLost : kNeverElected;
 }
 

@@ -185,6 +185,8 @@ ServiceVerdict JudgePublishedPorts(const ServiceObservations& service) {
 
 ServiceVerdict JudgePrimary(const ServiceObservations& service) {
   using enum ServiceCause;
+  if (service.primary == ServiceObservations::kAway)
+    return {ServiceVerdict::kUnknown, kHostSilent};
   if (service.primary == ServiceObservations::kNeverElected)
     return WaivedAfter(kTimeForElection, service.waited, kNoPrimary);
   if (service.primary != ServiceObservations::kLost) return Serving();

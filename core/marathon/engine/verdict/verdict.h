@@ -113,6 +113,7 @@ struct ServiceObservations {
   enum Primary {
     kNoElection,  // It needs none, or its definition is proven already.
     kElected,
+    kAway,          // It keeps the role, but no load balancer can try it.
     kLost,          // Its clients have been served before.
     kNeverElected,  // The user may have to start the first election.
   };

@@ -177,6 +177,7 @@ TEST(Verdict, Primaries) {
   };
   ExpectVerdicts({
       {"serving", after(0s, kElected)},
+      {"unknown host_silent", after(9999s, kAway)},
       {"starting no_primary 290", after(10s, kLost)},
       {"failed no_primary", after(300s, kLost)},
       {"starting no_primary 10", after(0s, kNeverElected)},
