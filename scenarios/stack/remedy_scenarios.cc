@@ -13,11 +13,11 @@
 #include "absl/strings/str_split.h"
 #include "core/crypto/secret.h"
 #include "core/problems/remedies.h"
-#include "glog/logging.h"
 #include "scenarios/scenario.h"
 #include "scenarios/stack/restored_marathon.h"
 #include "sim/stack/kiosk.h"
 #include "sim/stack/other_balancer.h"
+#include "sim/stack/product.h"
 #include "sim/stack/stack.h"
 #include "sim/stack/stack_swarm.h"
 #include "sim/volume_tasks/volume_tasks.h"
@@ -54,12 +54,8 @@ class AdvisedUser {
     stack.product.remote.images["registry.test/a:1"].command = "sleep 1000000";
     const auto& agents = stack.product.cluster.agents();
     sim::AddVolumeTasks({agents.begin(), agents.end()});
-    // Without a directory in memory, an agent gives no image a stored secret.
     for (sim::AgentNode* agent : agents) {
-      sim::FileSystem& files = agent->files();
-      CHECK(files.MakeDirectories("/held", {}).ok() &&
-            files.SyncDirectory(*files.root()).ok());
-      agent->ChangeFlags([](auto& flags) { flags.held_secrets_dir = "/held"; });
+      sim::stack::AddHeldSecretsDirectory(*agent);
       agent->process()->Terminate();
       agent->Restart();
     }

@@ -46,7 +46,7 @@ bool HasZooKeeper(const Plan& plan);
 std::vector<io::Endpoint> AddressesOf(const FrameworkHostGroup& group);
 
 // Without this directory, an agent gives no image a stored secret. The agents
-// of a plan with steps start with it, and a new disk needs it again.
+// of a plan with steps start with it.
 void AddHeldSecretsDirectory(AgentNode& agent);
 
 struct Product {

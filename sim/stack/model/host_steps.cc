@@ -200,10 +200,11 @@ void Exchange(Model& m, AgentNode& host) {
     for (auto& [name, volume] : m.data.volumes) volume.replaced.erase(row);
   }
   const FileSystem::NodePtr disk = FileSystem::Copy(*host.files().root());
-  std::erase_if(disk->children,
-                [](const auto& each) { return each.first != "usr"; });
+  std::erase_if(disk->children, [](const auto& each) {
+    return each.first != "usr" && each.first != "held";
+  });
+  disk->children.at("held")->children.clear();
   RestoreDisk(m.stack.product.cluster, host, disk);
-  AddHeldSecretsDirectory(host);
   m.checks.OnFault();
 }
 
