@@ -12,7 +12,8 @@ DEV = """#!/bin/bash
 echo "$*" >>.cache/calls
 [ $1 != chaos ] || kill $PPID
 if [ $1 = hunt ]; then
-  [ ! -e fix ] || printf 'c\\tS\\t%s\\t%s\\t\\n' 1 passed 2 stuck 3 crash >>${3#*=}
+  [ ! -e fix ] ||
+    printf 'c\\tS\\t%s\\t%s\\t\\n' 1 passed 2 stuck 3 crash >>${3#*=}
   exit 1
 fi
 for label in "${@:3}"; do
