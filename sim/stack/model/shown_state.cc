@@ -429,7 +429,11 @@ void DisregardUnusedRoles(Stack& stack, ShownState& shown) {
                           absl::StrCat(R"("role":")", role, "\"")))
       continue;
     shown.Disregard(absl::StrCat(".roles[", role, ","));
-    shown.Disregard(absl::StrCat("'", role, "'"));
+    // A framework's roles are listed as in '*, mail, wiki'.
+    for (const char* before : {"'", ", "}) {
+      for (const char* after : {"'", ","})
+        shown.Disregard(absl::StrCat(before, role, after));
+    }
   }
 }
 
