@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/causes.h"
 #include "core/flags/text.h"
 #include "core/json/copy.h"
 #include "core/master/agents/agents.h"
@@ -14,6 +15,11 @@ namespace quorate::master {
 namespace {
 
 constexpr io::Duration kLoginPollInterval = std::chrono::milliseconds(200);
+
+// For a login that the registry has neither accepted nor refused.
+absl::Status Unchecked(const char* code, absl::string_view reason) {
+  return client::Because(code, absl::FailedPreconditionError(reason));
+}
 
 }  // namespace
 
@@ -37,7 +43,8 @@ void LoginChecks::Check(const std::string& registry, const json::Value& login,
         !agent->suspected && inquiry.unasked.size() < kMaxAgents)
       inquiry.unasked.push_back(id);
   }
-  inquiry.failure = "no agent that can pull images is connected";
+  inquiry.failure = Unchecked(client::kSilentHostCode,
+                              "no agent that can pull images is connected");
   Poll(question.id());
 }
 
@@ -51,11 +58,11 @@ void LoginChecks::Poll(const std::string& id) {
     inquiry.unasked.pop_back();
     inquiry.last_began = now;
   }
-  if (inquiry.pending.empty())
-    return Finish(id, absl::FailedPreconditionError(inquiry.failure));
+  if (inquiry.pending.empty()) return Finish(id, inquiry.failure);
   if (now - inquiry.began >= kTimeout) {
-    return Finish(id, absl::FailedPreconditionError(
-                          "the registry has not answered the agents in time"));
+    return Finish(
+        id, Unchecked(client::kUnfinishedCode,
+                      "the registry has not answered the agents in time"));
   }
   wire::AgentMessage message;
   wire::FrameworkMessage& to = *message.mutable_framework_message();
@@ -85,11 +92,12 @@ void LoginChecks::OnAnswer(const Agent& agent, const std::string& data) {
     return;
   }
   if (state == ImageFacts::FOUND) return Finish(answer.id(), absl::OkStatus());
-  inquiry.failure = flags::Printable(absl::StrCat(
+  const std::string reason = flags::Printable(absl::StrCat(
       "on ", HostNameAt(context_.registry->state(), agent.info.hostname()),
       ", ", answer.image().message()));
   if (state == ImageFacts::REFUSED)
-    Finish(answer.id(), absl::FailedPreconditionError(inquiry.failure));
+    return Finish(answer.id(), absl::FailedPreconditionError(reason));
+  inquiry.failure = Unchecked(client::kUnavailableCode, reason);
 }
 
 void LoginChecks::Finish(const std::string& id, const absl::Status& status) {

@@ -43,7 +43,7 @@ class LoginChecks {
     io::Instant last_began;            // When the last agent was first asked.
     std::vector<std::string> unasked;  // These two hold the ids of agents.
     std::vector<std::string> pending;
-    std::string failure;  // The reason, if no better answer comes.
+    absl::Status failure;  // The result, if no better answer comes.
     io::Timer timer;
   };
 

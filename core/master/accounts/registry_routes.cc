@@ -12,6 +12,7 @@
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
 #include "core/auth/strict_json.h"
+#include "core/client/causes.h"
 #include "core/flags/text.h"
 #include "core/json/copy.h"
 #include "core/master/accounts/account_lists.h"
@@ -85,10 +86,10 @@ absl::Status SealLogin(Context& context, const AccountRequest& request,
 }
 
 absl::Status LoginNotStored(const absl::Status& cause) {
-  return absl::Status(
-      cause.code(),
+  const std::string message =
       absl::StrCat("The login was not stored: ", cause.message(),
-                   "; correct that, or store it unchecked with --no_check"));
+                   "; correct that, or store it unchecked with --no_check");
+  return client::Because(client::CausesOf(cause), {cause.code(), message});
 }
 
 void RecordAndAnswer(Context& context, AccountRequest& request,
