@@ -17,6 +17,7 @@
 #include "core/marathon/engine/instances/status.h"
 #include "core/marathon/engine/modes/one_shots.h"
 #include "core/marathon/engine/recorder.h"
+#include "core/marathon/engine/verdict/holds.h"
 #include "core/marathon/engine/verdict/service_watch.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/policy.h"
@@ -478,6 +479,7 @@ void Tracker::Update(Instance& instance, const std::function<void()>& change) {
   const auto published = NetworkPublisher::StateOf(instance);
   const bool was_away = IsOutOfReach(instance);
   const bool was_dependable = IsDependable(instance);
+  const bool was_restarting = IsRestarting(instance);
   const auto primary = [&] {
     return HasPrimaryCheck(*instance.spec) ? PrimaryOf(workload.instances)
                                            : nullptr;
@@ -491,6 +493,7 @@ void Tracker::Update(Instance& instance, const std::function<void()>& change) {
   const bool failed_over = primary() != former_primary;
   if (instance.availability() != availability || failed_over ||
       IsDependable(instance) != was_dependable ||
+      IsRestarting(instance) != was_restarting ||
       NetworkPublisher::StateOf(instance) != published)
     context_.Touch(workload);
   if (instance.condition() != condition || failed_over) {

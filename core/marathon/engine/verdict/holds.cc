@@ -18,14 +18,14 @@ bool IsAtLastLaunches(const Deployment& deployment) {
   return true;
 }
 
+}  // namespace
+
 bool IsRestarting(const Instance& instance) {
   const TaskProcess& process = instance.tasks.front().process;
   return !instance.decommissioned && !instance.inactive &&
          (!process.is_up() ||
           (process.restarts > 0 && instance.awaits_readiness));
 }
-
-}  // namespace
 
 const DeploymentPlan* LockingPlan(const State& state,
                                   const Workload& workload) {

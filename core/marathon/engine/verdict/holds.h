@@ -7,6 +7,10 @@
 
 namespace quorate::marathon {
 
+// Such an instance may hold a deployment, so its workload is touched when this
+// changes.
+bool IsRestarting(const Instance& instance);
+
 // The deployment that locks `workload`, or null.
 const DeploymentPlan* LockingPlan(const State& state, const Workload& workload);
 bool IsBeingRolledBack(const State& state, const Workload& workload);
