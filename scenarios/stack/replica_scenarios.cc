@@ -273,6 +273,26 @@ volumes:
   EXPECT_NOW(copy_of("/pair/rows-2") == rows && copy_of("/pair/log-2") == log);
 }
 
+// A deployment removes a service last, so its replicas run on meanwhile.
+SCENARIO(Replicas, OneIsNotSetBackWhileItsServiceAwaitsRemoval) {
+  LedgerSite site(world, 3);
+  REQUIRE_NOW(site.Start());
+  REQUIRE_NOW(site.Does(kLedgerBackup));
+  site.stack.product.remote.images["registry.test/big:1"].command = "sleep 999";
+  site.stack.mesos.files["/ledger/compose.yaml"] = R"(
+services:
+  big:
+    image: registry.test/big:1
+    healthcheck: {test: 'false', start_period: 10m}
+)";
+  REQUIRE_NOW(site.Does("deploy /ledger --remove-orphans --force --detach"));
+  const Exit restore = site.db.Run(
+      "volume restore /ledger/db-2 --backup=latest --repository=s3:b "
+      "--password_file=/key");
+  EXPECT_NOW(Says(restore, "the others may rely on"));
+  EXPECT_NOW(site.db.IsWhole());
+}
+
 SCENARIO(Replicas, AProjectsScheduleTakesAHealthyOneAndEachNewVolume) {
   LedgerSite site(world, 4);
   Ledger& db = site.db;
