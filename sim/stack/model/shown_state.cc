@@ -34,6 +34,7 @@ constexpr const char* kMayDiffer[][2] = {
      "webui_url mesos_leader_ui_url marathonIp master barrier"},
     {"/state", "id"},
     {"/ui/backup-schedule", "host"},
+    {"/v2/quorate/balancers", "awaited"},
     {"/state /frameworks /slaves /ui/frameworks /ui/agents /ui/summary",
      "registered_time reregistered_time since elected"},
     // Masters and agents keep ended tasks only in memory, as in Mesos.

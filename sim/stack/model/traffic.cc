@@ -85,7 +85,8 @@ void Traffic::Plan(const Project& project, const State& next, bool is_move) {
         }))
       planned_[app] = {is_move && MovesWithoutGap(project.ReleaseOf(service))
                            ? service.replicas
-                           : project.Remaining(service, next.at(name))};
+                           : project.Remaining(service, next.at(name)),
+                       std::min(service.replicas, next.at(name).replicas)};
   }
   // The first requests are under way before the change begins.
   Tick();
@@ -179,7 +180,7 @@ void Traffic::Call(const Project& project, const std::string& service) {
     const Addresses found = stack_.product.remote.kernels.at(each->host->name())
                                 .Resolve(FullName(project, ReplicaName(*each)));
     const int index = NumberIn(each->Variable("QUORATE_INSTANCE_INDEX"));
-    if (!found.empty() &&
+    if (!found.empty() && index <= planned.kept &&
         planned.addresses.emplace(index, found).first->second != found)
       checks_.Always("a replica keeps its address", false, each->ToString());
   }

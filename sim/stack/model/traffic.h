@@ -67,6 +67,7 @@ class Traffic {
   using Addresses = std::set<std::string>;
   struct Planned {
     int serving = 0;  // The instances that serve throughout.
+    int kept = 0;     // The replicas that are not scaled away or added.
     std::map<int, Addresses> addresses = {};  // By replica.
   };
   struct Floor {
