@@ -111,7 +111,7 @@ class TeamsTest(unittest.TestCase):
                 ("exec /shop/web -- id -u", "1000"),
                 ("exec /shop/web -- wget -qO- db/key", "key of shop"),
                 ("run shop/web id -u", "1000"),
-                ("restart /shop/web --detach", ""),
+                ("restart /shop/web", "succeeded"),
                 ("exec /shop/db -- id", "uid=0")):
             with self.subTest(command):
                 output = self.member("shop", "mesos " + command)
