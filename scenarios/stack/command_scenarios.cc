@@ -68,6 +68,35 @@ SCENARIO(Commands, AFailedMigrationKeepsNoServiceThatWasBeingDeleted) {
   EXPECT_SOON(s.kiosk.Only("web") == nullptr, 2min);
 }
 
+SCENARIO(Commands, ARollbackDoesNotMakeAFailedMigrationWork) {
+  CommandSite s(world, 1);
+  const auto deploy = [&](const char* migration, const char* web,
+                          const char* flags) {
+    return s.kiosk
+        .Deploy(s.kiosk.Service("migrate", migration, "") +
+                    s.kiosk.Service("web", web,
+                                    "depends_on: {migrate: {condition: "
+                                    "service_completed_successfully}}"),
+                flags)
+        .code;
+  };
+  REQUIRE_NOW(s.Deploys("restart: always"));
+  REQUIRE_NOW(deploy("sleep 3; exit 1", s.kiosk.kForever, "--detach") == 0);
+  s.stack.mesos.login = sim::stack::LoginOf("admin");
+  const auto running = s.stack.mesos.Marathon({.target = "/v2/deployments"});
+  REQUIRE_NOW(running.ok() && !running->items().empty());
+  const std::string cancel =
+      absl::StrCat("/v2/deployments/", (*running)[size_t{0}]["id"].AsString(),
+                   "?force=true");
+  // The answer has no JSON.
+  s.stack.mesos.Marathon({.method = "DELETE", .target = cancel}).IgnoreError();
+  world.RunFor(10s);
+  REQUIRE_NOW(deploy("true", "exit 1", "") == 3);
+  world.RunFor(10s);
+  EXPECT_NOW(s.kiosk.Says("show kiosk/migrate --json", "sleep 3"));
+  EXPECT_NOW(s.kiosk.Says("history kiosk --json", R"("interrupted":true)"));
+}
+
 // Two replicas with volumes have a first backup.
 struct BackupSite : CommandSite {
   explicit BackupSite(sim::World& world) : CommandSite(world, 1) {

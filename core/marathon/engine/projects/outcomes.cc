@@ -21,6 +21,14 @@ bool ProvesDefinition(const DeploymentPlan& plan, const Workload& workload,
           entry.Restarts() || ConfigDiffers(*entry.before, *entry.after));
 }
 
+// A rollback does not run a one-shot app again, and a later run says nothing
+// about the revision that has failed.
+bool KeepsFailure(const Workload& workload, const Revision& revision) {
+  return revision.outcome == Revision::Outcome::kFailed &&
+         RunsOnce(*workload.active) &&
+         workload.completed_config != workload.active->last_config_change_at;
+}
+
 }  // namespace
 
 void RevisionOutcomes::Recover() {
@@ -63,9 +71,10 @@ void RevisionOutcomes::OnDeploymentEnded(const DeploymentPlan& plan,
                               tree.latest == entry.after->version;
     if (has_succeeded) tree.is_returning = false;
     if (entry.after->instances > 0) {
-      if (is_in_effect && ((has_succeeded &&
-                            ProvesDefinition(plan, workload, tree.current())) ||
-                           Works(workload))) {
+      if (is_in_effect && !KeepsFailure(workload, tree.current()) &&
+          ((has_succeeded &&
+            ProvesDefinition(plan, workload, tree.current())) ||
+           Works(workload))) {
         MarkWorked(tree, tree.latest);
       } else {
         MarkFailed(tree, tree.RevisionAt(entry.after->version));
@@ -96,7 +105,8 @@ void RevisionOutcomes::LookAgain() {
         !workload->deployment_id.empty())
       continue;
     RevisionTree& tree = context_.state.revisions.at(id);
-    if (tree.instances == 0 || !Works(*workload)) {
+    if (tree.instances == 0 || !Works(*workload) ||
+        KeepsFailure(*workload, tree.current())) {
       WatchIfDoubtful(id);
       continue;
     }
