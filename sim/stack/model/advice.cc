@@ -7,6 +7,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/client/causes.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
@@ -67,9 +68,16 @@ bool RestoreAsAdvised(Model& m, const std::string& line) {
         (volume.writer->ended || !m.IsInTouch(*volume.writer->host)))
       PermitRestoreOfLost(m, volume);
   }
-  return RunAsAdvised(
-      m, absl::StrReplaceAll(
-             line, {{"NAME", absl::StrCat("/saved", m.Draw(0, 999999))}}));
+  // The user's own transfer may be in the way, and the command then names it.
+  const bool has_transfer = std::ranges::any_of(
+      m.projects,
+      [&](const Project& each) { return (FactsOf(m, each) & kTransfer) != 0; });
+  const Exit exit =
+      m.Run(absl::StrReplaceAll(
+                line, {{"NAME", absl::StrCat("/saved", m.Draw(0, 999999))}}),
+            ~Facts{0});
+  return exit.status.ok() ||
+         (has_transfer && exit.codes.contains(client::kTransferRunsCode));
 }
 
 bool ReplaceAsAdvised(Model& m, const std::string& line) {
