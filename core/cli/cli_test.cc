@@ -358,6 +358,25 @@ TEST_F(SurveyTest, KnowsARefusalByItsCodeOrByItsOlderWords) {
   }
 }
 
+TEST_F(SurveyTest, AsksABalancerAgainIfItsMasterCannotCheckTheLogin) {
+  for (const bool has_sound_master : {false, true}) {
+    acceptors_.clear();
+    Serve(9, 503, "This master cannot check tokens");
+    std::vector<StatusReport> reports;
+    const Survey survey(clock_, network_,
+                        {.masters = {At(9)}, .until_answer = true},
+                        [&](auto all) { reports = std::move(all); });
+    clock_.Advance(seconds(1));
+    if (has_sound_master) {
+      acceptors_.clear();
+      Serve(9, 200, Quorum(2, 2, 7));
+    }
+    clock_.Advance(seconds(5));
+    ASSERT_EQ(reports.size(), 1);
+    EXPECT_EQ(reports[0].status.ok(), has_sound_master);
+  }
+}
+
 TEST_F(SurveyTest, ReportsAServerThatIsNotAMaster) {
   Serve(1, 404, "404 Not Found.");
   Serve(2, 200, "<html>");

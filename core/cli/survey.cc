@@ -15,6 +15,7 @@ namespace quorate::cli {
 namespace {
 
 constexpr char kPath[] = "/quorum";
+constexpr io::Duration kRetryPause = std::chrono::milliseconds(250);
 
 absl::Status NotAMaster(absl::string_view why) {
   return absl::FailedPreconditionError(
@@ -95,8 +96,12 @@ Survey::~Survey() = default;
 
 void Survey::Ask(const io::Endpoint& master) {
   if (questions_.size() >= kMaxMasters || questions_.count(master) > 0) return;
-  Question& question = questions_[master];
-  question.report.master = master;
+  questions_[master].report.master = master;
+  Send(master);
+}
+
+void Survey::Send(const io::Endpoint& master) {
+  Question& question = questions_.at(master);
   question.connection = std::make_unique<http::ClientConnection>(
       clock_, network_, master,
       http::ClientOptions{.connect_timeout = options_.timeout,
@@ -112,8 +117,15 @@ void Survey::Ask(const io::Endpoint& master) {
 void Survey::OnAnswer(const io::Endpoint& master,
                       const absl::StatusOr<http::Response>& response) {
   Question& question = questions_.at(master);
-  question.answered = true;
   absl::StatusOr<json::Value> quorum = ParseAnswer(response);
+  if (options_.until_answer && response.ok() &&
+      absl::IsUnavailable(quorum.status()) &&
+      clock_.Now() - began_ < options_.timeout) {
+    question.retry =
+        clock_.RunAfter(kRetryPause, [this, master] { Send(master); });
+    return;
+  }
+  question.answered = true;
   question.report.status = quorum.ok()
                                ? absl::OkStatus()
                                : client::WithCause(quorum.status(), response);

@@ -52,7 +52,9 @@ class Survey {
     // Ends the survey kPatience after a master reports that it leads.
     bool until_leader = false;
     std::string authorization = {};  // The header's value, or empty.
-    // Asks no further masters, and ends with the first valid response.
+    // Asks no further masters, and ends with the first valid response. An
+    // address whose master cannot check the login yet is asked again until the
+    // timeout, because a load balancer there may choose another master.
     bool until_answer = false;
   };
   // The reports are sorted by address.
@@ -73,9 +75,11 @@ class Survey {
     std::unique_ptr<http::ClientConnection> connection;
     bool answered = false;
     StatusReport report;
+    io::Timer retry;
   };
 
   void Ask(const io::Endpoint& master);
+  void Send(const io::Endpoint& master);
   void OnAnswer(const io::Endpoint& master,
                 const absl::StatusOr<http::Response>& response);
   void FinishIfDone(bool leader_found);
@@ -85,6 +89,7 @@ class Survey {
   io::Network& network_;
   const Options options_;
   const OnDone done_;
+  const io::Instant began_ = clock_.Now();
   std::map<io::Endpoint, Question> questions_;
   bool finished_ = false;
   bool impatient_ = false;
