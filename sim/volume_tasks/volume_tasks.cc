@@ -321,7 +321,7 @@ class VolumeProgram final : public Program {
          absl::StrReplaceAll(spec_.arguments.at(kActionArgument + 1),
                              {{"%2F", "/"}}),
          Variable("BACKUP"), completes,
-         absl::StrContains(Variable("TAGS"), "doubtful")});
+         absl::StrContains(Variable("TAGS"), "doubtful"), volumes()});
   }
 
   size_t volumes() const {

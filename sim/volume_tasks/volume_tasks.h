@@ -23,6 +23,7 @@ struct ObservedBackup {
   std::string id;
   bool is_complete = false;
   bool is_doubtful = false;  // Marathon does not count it as a good one.
+  size_t volumes = 1;
 };
 // The same. `observer` is called before a task of a backup reads from its
 // volumes, and once more when the repository has all of that backup.

@@ -80,6 +80,8 @@ void Data::OnStarted(const Instance& instance, const Volume& description) {
   // The log is written second, so a failed write leaves it behind.
   const Row row = ParseRow(instance.ReadOnHost(directories.back() + "/row"));
   const Row first = ParseRow(instance.ReadOnHost(directories[0] + "/row"));
+  if (row != first && volume.without_log.contains(first))
+    return Check(volume, first, instance.ToString());
   if (row != first && !failed_rows_.contains(first) &&
       !failed_rows_.contains(row)) {
     return stack_.transcript.Fail(instance.ToString(),
@@ -177,6 +179,9 @@ void Data::OnBackupTask(const ObservedBackup& task) {
       backup->rows.insert(volume.requested.begin(), volume.requested.end());
   }
   if (!task.is_complete) return;
+  // Two volumes get separate backups while no service mounts both.
+  if (volume.has_log && task.volumes == 1)
+    volume.without_log.insert(backup->rows.begin(), backup->rows.end());
   backup->is_doubtful = task.is_doubtful;
   backup->ended = stack_.world.now();
   backed_up_at[volume.app] = backup->began;

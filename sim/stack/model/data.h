@@ -3,7 +3,8 @@
 // one volume.
 //
 // * A process finds the last acknowledged row, unless the user has asked for
-//   another moment. Both volumes of a service are of the same moment.
+//   another moment. Both volumes of a service are of the same moment, unless
+//   the user has restored a backup that has only one.
 // * No two processes have one volume.
 // * No backup is completed from a replica that was unhealthy throughout.
 
@@ -54,6 +55,7 @@ struct Volume {
   // It may have been discarded, so that its next writer finds it empty.
   bool may_be_missing = false;
   std::vector<Row> found;  // What each start or inspection has found.
+  Rows without_log;        // The rows of the backups that lack NAME-log.
   Rows replaced;  // The last rows of the copies that restores replaced.
 
   std::optional<Backup> unfinished;

@@ -147,6 +147,18 @@ void AwaitWork(Model& m, Project& project) {
                  [&] { return FindUnfinishedWork(m, project, begun); });
 }
 
+// A backup of one volume may have been restored away from the other.
+void JoinVolumes(Model& m, const Volume& volume) {
+  if (volume.without_log.empty() || !volume.writer->ended) return;
+  const json::Value shown = m.Ask("/v2/quorate/apps" + volume.app);
+  if (!absl::StrContains(json::ToText(shown), "bring them together")) return;
+  for (const json::Value& copy : m.Copies(volume.name + "-log")) {
+    if (copy["state"].AsString() != "idle") continue;
+    m.Run(absl::StrCat("volume move ", volume.name,
+                       " --to=", copy["host"].AsString()));
+  }
+}
+
 void CheckCopies(Model& m, Volume& volume) {
   Inspect(m, volume);
   volume.may_be_missing &= volume.writer->ended.has_value();
@@ -355,6 +367,7 @@ void Checkpoint(Model& m) {
     Recover(m);
     Repair(m);
   } while (!m.checks.is_calm() && !m.stack.world.failure());
+  for (const auto& [name, volume] : m.data.volumes) JoinVolumes(m, volume);
   for (Project& project : m.projects) AwaitWork(m, project);
   SettleFollowed(m);
   for (Project& project : m.projects) {
