@@ -530,24 +530,27 @@ SCENARIO(Remedies, EachEndsTheStateThatAdvisesIt) {
   if (!world.failure()) user.RequireAllRemedies();
 }
 
+// Returns the command that deploys a project with a volume and a migration.
+std::string WriteMigration(AdvisedUser& u, int number) {
+  return u.Writes(
+      "m", absl::StrCat("{services: {db: {$I, volumes: ['x:/x']}, "
+                        "migrate: {$I, entrypoint: [/bin/sh, -c, 'sleep 2'], "
+                        "depends_on: [db], environment: {N: ",
+                        number,
+                        "}}, web: {$I, depends_on: {migrate: {condition: "
+                        "service_completed_successfully}}}}, volumes: {x: }}"));
+}
+
+constexpr char kRestore[] = "volume restore /m --backup=latest";
+constexpr char kLack[] = "older than the last run of /m/migrate";
+
 SCENARIO(Remedies, AMigrationWaitsForItsDataAndIsMissedInOlderData) {
   AdvisedUser u(world);
-  const auto release = [&](int number) {
-    return u.Writes(
-        "m",
-        absl::StrCat("{services: {db: {$I, volumes: ['x:/x']}, "
-                     "migrate: {$I, entrypoint: [/bin/sh, -c, 'sleep 2'], "
-                     "depends_on: [db], environment: {N: ",
-                     number,
-                     "}}, web: {$I, depends_on: {migrate: {condition: "
-                     "service_completed_successfully}}}}, volumes: {x: }}"));
-  };
+  const auto release = [&](int number) { return WriteMigration(u, number); };
   const auto runs = [&] {
     return std::ranges::count(u.stack.instances.history(), "/m/migrate",
                               &sim::stack::Instance::app);
   };
-  constexpr char kRestore[] = "volume restore /m --backup=latest";
-  constexpr char kLack[] = "older than the last run of /m/migrate";
   u.Does(release(1));
   u.Does("volume backup /m --repository=s3:b --password_file=/key");
   u.Does("drain --mark_gone --leave_volumes --now " + u.HostOf("/m/db").ip());
@@ -579,6 +582,34 @@ SCENARIO(Remedies, AMigrationWaitsForItsDataAndIsMissedInOlderData) {
   u.Does(kRestore, kLack);
   u.Does("rollback m");
   u.IsNotTold("m/migrate", kLack);
+}
+
+SCENARIO(Remedies, AWrongClockNeitherHidesNorKeepsAMissingMigration) {
+  AdvisedUser u(world);
+  const auto with_clock_ahead = [&](io::Duration by, const std::string& line) {
+    u.stack.faults.ShiftClock(*u.stack.product.marathon.Leader(), by, 1min);
+    u.Does(line);
+    world.RunFor(90s);
+  };
+  u.Does(WriteMigration(u, 1));
+  u.Does("volume backup /m --repository=s3:b --password_file=/key");
+  with_clock_ahead(1h, WriteMigration(u, 2));
+  u.Does(kRestore, kLack);
+
+  with_clock_ahead(2h, kRestore);
+  u.Follows(Remedy::kRerunOneShot, u.Sees("status"));
+  u.IsNotTold("m/migrate", kLack);
+}
+
+SCENARIO(Remedies, ARetirementMovesAVolumeThatIsStillArriving) {
+  AdvisedUser u(world);
+  u.Does(u.Writes("f",
+                  "{services: {db: {$I, volumes: ['x:/x']}}, volumes: {x: }}"));
+  const std::string target = u.ip(u.HostOf("/f/db").ip() == u.ip(1) ? 2 : 1);
+  u.Does("volume move /f/x --detach --to=" + target);
+  EXPECT_SOON(absl::StrContains(u.Sees("volume transfers"), "copying"), 10s);
+  u.Does("drain --mark_gone --move_volumes " + target);
+  EXPECT_NOW(u.HostOf("/f/db").ip() != target);
 }
 
 SCENARIO(Remedies, TheBackupOfAServiceRestoresItsOnlyReplica) {

@@ -15,6 +15,7 @@
 #include "core/marathon/engine/deployments/port_rivals.h"
 #include "core/marathon/engine/modes/modes.h"
 #include "core/marathon/engine/modes/one_shots.h"
+#include "core/marathon/engine/volumes/missing_migrations.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/policy.h"
@@ -172,8 +173,10 @@ TaskFailure FailureOfTask(const Instance& instance, const Task& task,
 
 void RecordSuccess(Context& context, Workload& workload) {
   CountFinishedRun(workload);
-  if (RunsOnce(*workload.active))
-    workload.completed_at = context.clock.WallNow();
+  if (RunsOnce(*workload.active)) {
+    workload.completed_at = TimeAfterSwitches(context.state, *workload.active,
+                                              context.clock.WallNow());
+  }
   Resume(context, workload);
 }
 

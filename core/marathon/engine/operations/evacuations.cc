@@ -126,10 +126,12 @@ std::multimap<std::string, VolumeSeries> VolumesOf(
   return found;
 }
 
-// The target of a running transfer may become current at any moment.
-void ReportArrivals(const State& state, const Transfers& transfers,
-                    const wire::EvacuationRequest& request,
-                    wire::EvacuationReport& report) {
+// The running transfers whose targets are on the agents, and may become current
+// at any moment.
+std::vector<const records::Transfer*> ArrivalsOf(
+    const State& state, const Transfers& transfers,
+    const wire::EvacuationRequest& request) {
+  std::vector<const records::Transfer*> found;
   for (const auto& [number, each] : transfers.all()) {
     if (each.has_finished_at() || each.switched()) continue;
     const std::string id = each.target().substr(0, each.target().find(','));
@@ -137,8 +139,9 @@ void ReportArrivals(const State& state, const Transfers& transfers,
       return copies.contains(id) && IsConcerned(request, *copies.at(id).agent);
     };
     if (is_there(state.volume_copies) || is_there(state.reservations))
-      report.add_volumes("target of the transfer " + each.id());
+      found.push_back(&each);
   }
+  return found;
 }
 
 // Volumes protect their host also from a principal that may not see them.
@@ -391,7 +394,8 @@ void Evacuations::Act(const Request& request, Report& report) {
   switch (request.action()) {
     case Request::INSPECT:
       if (!report.has_denial()) ReportApps(context_, request, report);
-      ReportArrivals(context_.state, transfers_, request, report);
+      for (const auto* each : ArrivalsOf(context_.state, transfers_, request))
+        report.add_volumes("target of the transfer " + each->id());
       return ReportVolumes(context_.state, request, report);
     case Request::MOVE_VOLUMES:
       return MoveVolumes(request, report);
@@ -489,7 +493,12 @@ void Evacuations::MoveVolumes(const Request& request, Report& report) {
       return;
   }
   const auto volumes = VolumesOf(context_.state, request);
-  if (volumes.empty()) return;
+  if (volumes.empty()) {
+    for (const auto* each : ArrivalsOf(context_.state, transfers_, request))
+      report.add_waiting(absl::StrCat(
+          each->volume(), ": waiting for the transfer ", each->id()));
+    return;
+  }
   const auto& [name, series] = *volumes.begin();
   const records::Transfer* move = transfers_.UnfinishedOf(series.id);
   if (move != nullptr && move->kind() != move->MOVE) {

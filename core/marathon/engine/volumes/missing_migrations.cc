@@ -77,4 +77,26 @@ std::vector<MissingMigration> MissingMigrations(const State& state) {
   return all;
 }
 
+io::WallTime TimeAfterSwitches(const State& state, const RunSpec& migration,
+                               io::WallTime now) {
+  for (const auto& [id, copy] : state.volume_copies) {
+    for (const VolumeCopy::Gap& gap : copy.gaps) {
+      const io::WallTime last = gap.until.value_or(gap.from);
+      if (last >= now && MayMigrate(state.catalog, migration, copy.name))
+        now = last + io::Duration(1);
+    }
+  }
+  return now;
+}
+
+io::WallTime TimeAfterMigrations(const State& state, const std::string& volume,
+                                 io::WallTime now) {
+  for (const auto& [id, workload] : state.workloads) {
+    if (workload.active && workload.completed_at > now &&
+        MayMigrate(state.catalog, *workload.active, volume))
+      now = *workload.completed_at;
+  }
+  return now;
+}
+
 }  // namespace quorate::marathon

@@ -27,6 +27,14 @@ struct MissingMigration {
 // project does not repeat it.
 std::vector<MissingMigration> MissingMigrations(const State& state);
 
+// These return the times to record for a migration's success, and for a switch
+// of a volume's copy. That is `now`, unless the clock has been set back: each
+// must follow the other kind, or no rerun would end a MissingMigration.
+io::WallTime TimeAfterSwitches(const State& state, const RunSpec& migration,
+                               io::WallTime now);
+io::WallTime TimeAfterMigrations(const State& state, const std::string& volume,
+                                 io::WallTime now);
+
 }  // namespace quorate::marathon
 
 #endif  // QUORATE_CORE_MARATHON_ENGINE_VOLUMES_MISSING_MIGRATIONS_H_

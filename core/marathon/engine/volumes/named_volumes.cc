@@ -9,6 +9,7 @@
 #include "core/base/mutation.h"
 #include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/placement/offer_demand.h"
+#include "core/marathon/engine/volumes/missing_migrations.h"
 #include "core/marathon/engine/volumes/retention.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/named_mounts.h"
@@ -127,6 +128,8 @@ void NamedVolumes::Switch(const std::string& copy_id,
       it->second.goal != CopyGoal::kSpare)
     return;
   VolumeCopy& target = it->second;
+  const io::WallTime switched_at = TimeAfterMigrations(
+      context_.state, target.name, context_.clock.WallNow());
   VolumeCopy* source = Current(target.name);
   if (source != nullptr && AwaitsImport(*source)) {
     Destroy(source->id);
@@ -137,7 +140,7 @@ void NamedVolumes::Switch(const std::string& copy_id,
     source->has_later_writes = former_has_later_writes;
     if (source->gaps.size() >= kMaxGaps)
       source->gaps.erase(source->gaps.begin());
-    source->gaps.push_back({context_.clock.WallNow()});
+    source->gaps.push_back({switched_at});
     if (!former_has_later_writes) {
       source->expires_at =
           context_.clock.WallNow() + context_.options.volume_retention;
@@ -150,7 +153,7 @@ void NamedVolumes::Switch(const std::string& copy_id,
   target.deleted_at.reset();
   target.has_later_writes = false;
   for (VolumeCopy::Gap& gap : target.gaps)
-    gap.until = gap.until.value_or(context_.clock.WallNow());
+    gap.until = gap.until.value_or(switched_at);
   if (context_.state.unrecorded.searching)
     context_.state.unrecorded.chosen.insert(copy_id);
   Change(target);
