@@ -29,12 +29,8 @@ Facts FactsOfVolume(Model& m, const Volume& volume, bool with_trials) {
   for (const State& each : m.ProjectOf(volume.app).possible)
     facts |= If(volume.is_persistent && !each.contains(NameOf(volume.app)),
                 kMissing);
-  // A replica that has just restarted is not yet ready.
-  if (volume.replica > 0 &&
-      !m.ProjectOf(volume.app).steady.contains(NameOf(volume.app))) {
-    for (const Instance* each : m.programs.Live(volume.app))
-      facts |= If(each->started > m.now() - 10s, kNotRunning);
-  }
+  facts |=
+      If(volume.replica > 0 && HasJustRestarted(m, volume.app), kNotRunning);
   if (!m.stack.faults.lasting() || !m.checks.is_calm()) return facts;
   const json::Value all = m.Ask("/v2/quorate/volumes?deleted=true");
   for (const json::Value& copy : all["volumes"].items()) {

@@ -280,6 +280,13 @@ Facts FactsOfAll(Model& m) {
   return facts;
 }
 
+bool HasJustRestarted(Model& m, const std::string& app) {
+  return !m.ProjectOf(app).steady.contains(NameOf(app)) &&
+         std::ranges::any_of(m.programs.Live(app), [&](const Instance* each) {
+           return each->started > m.now() - 10s;
+         });
+}
+
 Facts FactsOfObject(Model& m, const Cause& cause, Facts facts) {
   if (!cause.host.empty()) {
     const auto& lost = m.stack.faults.lasting();
@@ -294,8 +301,9 @@ Facts FactsOfObject(Model& m, const Cause& cause, Facts facts) {
   }
   const Project& project = m.ProjectOf(cause.app);
   const std::string name = NameOf(cause.app);
-  if (cause.app != project.IdOf(name) || (cause.any_of & kNotRunning) != 0)
-    return facts;
+  if (cause.app != project.IdOf(name)) return facts;
+  if ((cause.any_of & kNotRunning) != 0)
+    return facts | If(HasJustRestarted(m, cause.app), kNotRunning);
   const bool may_fail =
       project.ailing.contains(name) ||
       project.MayHave([&](const std::string& id, const Service& each) {

@@ -15,6 +15,8 @@ bool Observe(Model& m, Project& project);
 Facts FactsOf(Model& m, const Project& project);
 // The same for all projects.
 Facts FactsOfAll(Model& m);
+// Such a service has a process that does not count as ready yet.
+bool HasJustRestarted(Model& m, const std::string& app);
 // Leaves only those `facts` that hold for the service or host of `cause`.
 Facts FactsOfObject(Model& m, const Cause& cause, Facts facts);
 // The same for a command that needs Chronos.

@@ -350,6 +350,12 @@ void RollBack(Model& m, Project& project, const std::string& words,
     change = Predicted({change.line, [target](State& state) { state = target; },
                         Differences(project.state, target)},
                        command);
+    // A failed migration stays so, unless no later one has run.
+    if (rules.Has(kMigration) &&
+        history.rules.experience
+            .at(rules.services.at(kMigration).revision().number)
+            .has_failed)
+      change.predict = [](specification::Project&) { return false; };
     // The restart of a pod is a revision with the same release.
     for (const auto& [name, service] : rules.services) {
       if (history.rules.Has(name) && service.exists &&
