@@ -281,10 +281,16 @@ Facts FactsOfAll(Model& m) {
 }
 
 bool HasJustRestarted(Model& m, const std::string& app) {
-  return !m.ProjectOf(app).steady.contains(NameOf(app)) &&
-         std::ranges::any_of(m.programs.Live(app), [&](const Instance* each) {
-           return each->started > m.now() - 10s;
-         });
+  const bool is_steady = m.ProjectOf(app).steady.contains(NameOf(app));
+  return std::ranges::any_of(m.programs.Live(app), [&](const Instance* live) {
+    const auto has_failed = [&](const Instance& each) {
+      return each.app == app && each.revision == live->revision && each.ended &&
+             each.wait_status != 0;
+    };
+    return live->started > m.now() - 10s &&
+           (!is_steady ||
+            std::ranges::any_of(m.stack.instances.history(), has_failed));
+  });
 }
 
 Facts FactsOfObject(Model& m, const Cause& cause, Facts facts) {
