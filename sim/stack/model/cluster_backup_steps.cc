@@ -70,7 +70,6 @@ void CheckBesideOtherCopies(Model& m,
       if (!known.foreign.contains(id)) known.of_other_copies.insert(id);
     }
     known.since_other_copy = 0;
-    known.has_rival = false;
   }
   const bool is_recent = ++known.since_other_copy < kBackupsAfterCopy &&
                          !known.of_other_copies.empty();

@@ -82,7 +82,7 @@ struct ClusterBackups {
   // The snapshots of this cluster's other copies, before or beside it.
   std::set<std::string> of_other_copies;
   int since_other_copy = 0;  // Its own backups after the last of those.
-  bool has_rival = false;    // The last one was made beside it.
+  bool has_rival = false;    // A copy of a later generation has a backup.
   uint32_t generation = 0;   // That of its last backup.
 };
 
