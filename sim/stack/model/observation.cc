@@ -92,12 +92,24 @@ void CheckVersions(Model& m, const Project& project) {
   }
 }
 
+// The id of the deployment that goes on with the services that a forced one has
+// not taken over, or "".
+std::string RemainderOf(const json::Value& outcome) {
+  const absl::string_view reason = outcome["reason"].AsString();
+  const size_t end = reason.find(" continues with");
+  if (end == absl::string_view::npos) return "";
+  const size_t begin = reason.rfind(' ', end - 1) + 1;
+  return std::string(reason.substr(begin, end - begin));
+}
+
 // Only a failure without a successful rollback leaves services halfway. Returns
 // false if Marathon may just not have answered.
 bool ReadOutcomes(Model& m, Project& project) {
   const std::string path = "/v2/quorate/deployments/";
   for (const auto& [id, began] : project.deployments) {
-    const json::Value outcome = m.Ask(path + id);
+    json::Value outcome = m.Ask(path + id);
+    while (!RemainderOf(outcome).empty())
+      outcome = m.Ask(path + RemainderOf(outcome));
     if (outcome.is_null() && !m.checks.is_calm()) return false;
     const std::string rollback(outcome["rollbackId"].AsString());
     // The undoing of a forced deployment does not resume what that superseded.
@@ -140,7 +152,8 @@ void CheckLeftovers(Model& m, const Project& project) {
     m.checks.Await("no old instance outlasts the deployments", 2min, [&] {
       for (const Instance* each : running()) {
         if (each->revision != release && m.checks.is_calm())
-          return each->ToString();
+          return each->ToString() + "\n" +
+                 json::ToText(m.Ask("/v2/quorate/apps" + each->app));
       }
       return std::string();
     });
