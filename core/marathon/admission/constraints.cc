@@ -20,8 +20,9 @@ std::string ExclusionText(const State& state, const RunSpec& spec) {
         return each.second.registered &&
                constraints.Allow(*each.second.agent, {});
       }))
-    return "Its constraints exclude every agent; use a name from 'mesos "
-           "hosts', or give an agent the label in its --attributes";
+    return "Its constraints exclude every agent that is reachable; use a name "
+           "from 'mesos hosts', bring back a host that is down, or give an "
+           "agent the label in its --attributes";
   for (const std::string& name : NamedVolumesOf(spec)) {
     const VolumeCopy* volume = state.FindVolume(name);
     const KnownAgent* home =

@@ -49,6 +49,7 @@ constexpr struct {
     {"missing-secret", kNoSecret},
     {"skipped-migration", kDeploying | kNotRunning | kDefect},
     {"needed-replica", kNotAllRun | kLosesData},
+    {"constraints", kNeedsLost | kFault},
     {"full-disk", kFault},
     {"host-port", kNeedsLost | kDrained | kFault},
 };

@@ -357,6 +357,11 @@ void ReleaseLastingFault(Model& m) {
   if (m.stack.faults.lasting() && m.checks.is_calm()) {
     for (Project& project : m.projects) project.steady.clear();
   }
+  for (const auto& [id, process] : m.programs.running) {
+    const Instance& instance = *process.instance;
+    if (m.stack.faults.IsLost(*instance.host))
+      m.ProjectOf(instance.app).steady.erase(NameOf(instance.app));
+  }
   m.stack.faults.Release();
 }
 
