@@ -242,8 +242,10 @@ void Traffic::CheckServers(const Project& project, const std::string& service) {
         checks_.WhenCalm("an unhealthy instance gets no requests",
                          now() - kTimeToPublish,
                          !servers.contains(process.address), each->ToString());
-      // An instance that is about to be stopped is withdrawn first.
-      if (!process.works() || !servers.empty())
+      // An instance that is about to be stopped is withdrawn first, and one
+      // whose edit names a closed port keeps its former routes.
+      if (!process.works() || !servers.empty() ||
+          (release.is_misrouted && !process.release->is_misrouted))
         programs_.Of(*each).served_at[route] = now();
       const io::Instant since =
           programs_.Of(*each).served_at.emplace(route, now()).first->second;
