@@ -104,6 +104,10 @@ void Data::Check(Volume& volume, Row row, const std::string& reader) {
   }
   stack_.transcript.Add(volume.name, " goes from the row ",
                         *volume.rows.begin(), " to ", row);
+  // The backups of an expired persistent volume are not listed for the next.
+  if (volume.is_persistent && volume.may_be_missing && row == 0) {
+    for (Backup& each : volume.backups) each.is_acknowledged = false;
+  }
   volume.replaced.erase(row);
   if (volume.rows.size() == 1) volume.replaced.insert(*volume.rows.begin());
   // Marathon returns to the former data if the service fails on the new.

@@ -121,6 +121,14 @@ Backup AnyBackup(Model& m, const Volume& volume) {
   return volume.backups.back();
 }
 
+// A persistent volume's backups belong to one instance, and the volume may have
+// got another one since.
+Facts FactsOfFinding(const Volume& volume, const Backup& backup) {
+  return If(
+      volume.is_persistent && volume.found.size() > 1 && backup.id == "latest",
+      kNoVersion);
+}
+
 bool Restore(Model& m) {
   Volume* const volume = m.AnyVolume(HasBackup);
   if (volume == nullptr) return false;
@@ -133,12 +141,7 @@ bool Restore(Model& m) {
   const bool is_known = backup.id != "latest" && m.Has("remembered", 50);
   SetBack(m, *volume,
           absl::StrCat(is_known ? "" : kRepository, " --backup=", backup.id),
-          backup.rows,
-          // A persistent volume's backups belong to one instance, and the
-          // volume may have got another one since.
-          facts | If(volume->is_persistent && volume->found.size() > 1 &&
-                         backup.id == "latest",
-                     kNoVersion),
+          backup.rows, facts | FactsOfFinding(*volume, backup),
           backup.id == "latest" ? nullptr : &backup);
   return true;
 }
@@ -342,8 +345,9 @@ bool RestoreLostVolumes(Model& m) {
 bool RestoreUnderANewName(Model& m) {
   Volume* const volume = m.AnyVolume(HasBackup);
   if (volume == nullptr) return false;
-  const Facts facts = FactsOf(m, *volume);
+  Facts facts = FactsOf(m, *volume);
   Backup backup = AnyBackup(m, *volume);
+  facts |= FactsOfFinding(*volume, backup);
   const size_t backups = volume->backups.size();
   std::string name = absl::StrCat(volume->name, "-trial", m.Draw(0, 999999));
   const std::string line =
