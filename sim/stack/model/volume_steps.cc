@@ -260,9 +260,11 @@ bool RestoreService(Model& m) {
                        Storage::kVolumePerReplica;
           }))
     return false;
-  const bool is_whole = std::ranges::none_of(replicas, [](const Volume* each) {
-    return each->writer->ended.has_value();
-  });
+  // A replica that is being replaced has lost its volume, but may still run.
+  const bool is_whole = !m.ProjectOf(app).halfway.contains(NameOf(app)) &&
+                        std::ranges::none_of(replicas, [](const Volume* each) {
+                          return each->writer->ended.has_value();
+                        });
   const Backup backup = m.data.service_backups.at(app).back();
   // Marathon does not list a backup that was cancelled at its last moment.
   // After --all, it takes an unlisted id for one that needs a replica's name.
@@ -281,7 +283,7 @@ bool RestoreService(Model& m) {
     each->may_be_missing = each->is_in_service_restore = true;
     each->may_be_given_up |= is_off;
     each->requested.insert(0);
-    if (each->name == backup.volume || each->replica == 1)
+    if (each->name == backup.volume || each->replica == 1 || !is_whole)
       each->requested.merge(Rows(backup.rows));
   }
   if (!m.Completes(
