@@ -60,6 +60,7 @@ class FollowerLoop {
     bool is_judged = false;
     std::unique_ptr<io::Job> job = {};
     bool follows_rollback = false;
+    bool follows_restore = false;
   };
   // One run of `mesos deploy`.
   struct Work {
@@ -124,10 +125,13 @@ class FollowerLoop {
   void LookForCommit() {
     const bool is_pushed = hook_calls_ != source_.hook_calls;
     const bool follows = !source_.repository.empty() && !source_.hold;
-    // Only a look that begins after a rollback finds all earlier pushes.
-    if (source_.is_overruling && look_ && !look_->follows_rollback)
+    // Only a look that begins after a rollback, or after a restore of the
+    // cluster, finds all earlier pushes.
+    if (look_ && ((source_.is_overruling && !look_->follows_rollback) ||
+                  (source_.is_restored && !look_->follows_restore)))
       look_.reset();
     if (look_ && !source_.is_overruling) look_->follows_rollback = false;
+    if (look_ && !source_.is_restored) look_->follows_restore = false;
     if (look_
             ? follows && look_->is_judged && (is_pushed || Now() >= next_look_)
             : follows || source_.state == "waiting")
@@ -155,6 +159,7 @@ class FollowerLoop {
     hook_calls_ = source_.hook_calls;
     look_ = Look{source_.request, source_.commit, is_pushed, Now()};
     look_->follows_rollback = source_.is_overruling;
+    look_->follows_restore = source_.is_restored;
     if (source_.repository.empty()) {
       look_->head = follow::Workspace::Head();
       return;
