@@ -192,10 +192,13 @@ Stacks Project::WithoutUndone(Stacks stacks) const {
     const auto is_kept = [&](const Revision& each) {
       return std::ranges::count(present, each.number, &Revision::number) > 0;
     };
-    if (is_kept(stack.back()) || !is_kept(stack.front())) continue;
-    while (stack.size() > 1 && (!is_kept(stack.back()) ||
-                                experience.at(stack.back().number).has_failed))
-      stack.pop_back();
+    const auto is_sound = [&](const Revision& each) {
+      return is_kept(each) && !experience.at(each.number).has_failed;
+    };
+    // A failed revision is no substitute for an undone one.
+    if (is_kept(stack.back()) || std::ranges::none_of(stack, is_sound))
+      continue;
+    while (!is_sound(stack.back())) stack.pop_back();
   }
   return stacks;
 }

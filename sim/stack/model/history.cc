@@ -147,15 +147,18 @@ void CheckPermitted(Model& m, const Project& project, const std::string& name,
   const auto [kept, left] = std::ranges::mismatch(
       stack, earlier, {}, &specification::Revision::number,
       &specification::Revision::number);
-  m.checks.Always("an undone revision returns only by its name",
-                  kept == first_new, both);
+  const auto has_failed = [&](const specification::Revision& each) {
+    return before.experience.at(each.number).has_failed;
+  };
+  // A project's rollback prefers an undone revision to failed ones.
+  m.checks.Always(
+      "an undone revision returns only by its name",
+      kept == first_new || (history.may_roll_back && left != earlier.begin() &&
+                            std::all_of(earlier.begin(), left, has_failed)),
+      both);
   m.checks.Always(
       "only a rollback undoes a revision that has worked",
-      history.may_roll_back ||
-          std::all_of(left, earlier.end(),
-                      [&](const auto& each) {
-                        return before.experience.at(each.number).has_failed;
-                      }),
+      history.may_roll_back || std::all_of(left, earlier.end(), has_failed),
       both);
 }
 
