@@ -159,7 +159,12 @@ std::string FindProblem(Model& m) {
   for (const auto& [id, problem] : ListProblems(m)) {
     if (IsLasting(m, id)) continue;
     if (id.starts_with("volume_diverged")) {
-      for (auto& [name, volume] : m.data.volumes) volume.replaced.clear();
+      for (auto& [name, volume] : m.data.volumes) {
+        volume.replaced.clear();
+        // The copy may have the last rows of a replica that has yet to restart.
+        if (volume.may_be_missing && volume.writer->ended)
+          volume.rows.insert(0);
+      }
       RunRemedy(m, problem["remedy"].AsString());
     }
     if (id.starts_with("migration_missing") && m.has_transfers) {
