@@ -191,9 +191,16 @@ void BackUpService(Model& m) {
     return each.replica > 0 && !each.writer->ended;
   });
   if (volume == nullptr || m.ProjectOf(volume->app).open_commands > 0) return;
+  // An outdated instance may have a volume that its service no longer has.
+  const Project& project = m.ProjectOf(volume->app);
+  const bool has_none =
+      project.MayHave([&](const std::string& name, const Service& each) {
+        return name == NameOf(volume->app) &&
+               project.ReleaseOf(each).storage == Storage::kNone;
+      });
   m.Completes(
       absl::StrCat("volume backup ", volume->app, kRepository, " --no-stop"),
-      FactsOf(m, *volume));
+      FactsOf(m, *volume) | If(has_none, kMissing));
 }
 
 // The user deletes a volume by mistake, and its service goes on without data.
