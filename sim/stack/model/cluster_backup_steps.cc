@@ -133,10 +133,12 @@ void TryScheduledClusterBackup(Model& m, int keep) {
   ClusterBackups& known = m.data.cluster_backups;
   const bool is_due = keep > 0 || known.days_since_success > 0;
   const bool is_regular = keep > 0 || known.days_since_success == 1;
-  const bool may_keep_more = HasBackupsOfOtherCopies(m);
+  bool may_keep_more = HasBackupsOfOtherCopies(m);
   const BackupAttempt attempt = TryClusterBackup(
       m, keep > 0 ? absl::StrCat(kBackUpCluster, " --every=1d --keep=", keep)
                   : "backup --if_due");
+  // The first backup after a restore makes the earlier ones another copy's.
+  may_keep_more |= HasBackupsOfOtherCopies(m);
   m.checks.Always("a period gets one backup of the cluster",
                   is_due ? attempt.counts || !attempt.has_succeeded
                          : attempt.snapshot.empty());
