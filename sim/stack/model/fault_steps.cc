@@ -284,10 +284,16 @@ bool CrashAnyProcess(Model& m, bool is_agent_sound) {
   const io::Instant began = m.now();
   m.Note(process->ToString() + " crashes");
   m.traffic.Disturb(process->app);
-  const bool is_final =
-      project.releases.at(process->revision).restart == "on-failure:3" &&
-      FailuresInARow(m, *process) > 3;
-  if (!was_steady || began < process->started + 10s)
+  // An edit changes the policy of a running container.
+  const auto may_have_limit = [&](bool has_limit) {
+    return project.MayHave([&](const std::string& id, const Service& each) {
+      return id == name &&
+             (project.ReleaseOf(each).restart == "on-failure:3") == has_limit;
+    });
+  };
+  const bool is_final = may_have_limit(true) && FailuresInARow(m, *process) > 3;
+  if (!was_steady || began < process->started + 10s ||
+      (is_final && may_have_limit(false)))
     project.ailing.insert(name);
   const bool is_predicted = !project.ailing.contains(name) && !project.is_group;
   if (is_final) project.ailing.insert(name);
