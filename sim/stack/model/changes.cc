@@ -61,6 +61,19 @@ void CheckConsent(Model& m, const Project& project, State before,
                   exit.output);
 }
 
+// A migration that was stopped before it had succeeded is still due.
+bool IsMigrationDue(Model& m, const Project& project, const State& state) {
+  const auto has_succeeded = [&](const Instance& each) {
+    return each.app == project.IdOf(kMigration) && each.wait_status == 0 &&
+           each.revision == project.ReleaseOf(state.at(kMigration)).container;
+  };
+  return state.contains(kMigration) &&
+         std::ranges::any_of(
+             state,
+             [](const auto& each) { return each.second.replicas == 0; }) &&
+         std::ranges::none_of(m.stack.instances.history(), has_succeeded);
+}
+
 // Records what the command may do. Returns the facts that bear on it.
 Facts Permit(Model& m, Project& project, const Change& change,
              const Effect& effect) {
@@ -78,6 +91,8 @@ Facts Permit(Model& m, Project& project, const Change& change,
   }
 
   project.hindrances |= facts & kBlocking;
+  if (IsMigrationDue(m, project, project.state))
+    project.steady.erase(kMigration);
   // A start that fails spares the services that it has started.
   project.may_mix |= std::ranges::any_of(project.state, [](const auto& each) {
     return each.second.replicas == 0;
@@ -205,14 +220,6 @@ int UnverifiedJob(Model& m, const Project& project, const State& file) {
              : 0;
 }
 
-bool HasMigrated(Model& m, const Project& project, const Service& migration) {
-  return std::ranges::any_of(
-      m.stack.instances.history(), [&](const Instance& each) {
-        return each.app == project.IdOf(kMigration) && each.wait_status == 0 &&
-               each.revision == project.ReleaseOf(migration).container;
-      });
-}
-
 std::string DrawFlags(Model& m, const Project& project, const Change& change) {
   std::string flags = m.overlaps() ? " --detach" : "";
   if (m.Chance(project.open_commands > 0 ? 50 : 15 * m.Knob("force")) ||
@@ -321,11 +328,7 @@ bool Deploy(Model& m, Project& project, State file, bool forces) {
       (project.is_group ? "deploy " : "deploy --remove-orphans ") + path,
       [file](State& state) { state = file; }, Differences(before, file)};
   change.predict = std::bind_front(PredictFile, std::cref(project), file);
-  // A migration that was stopped before it had succeeded is still due.
-  if (file.contains(kMigration) && before.contains(kMigration) &&
-      std::ranges::any_of(
-          before, [](const auto& each) { return each.second.replicas == 0; }) &&
-      !HasMigrated(m, project, before.at(kMigration)))
+  if (file.contains(kMigration) && IsMigrationDue(m, project, before))
     change.services.insert(kMigration);
   change.forces = forces;
   change.unverified_job = UnverifiedJob(m, project, file);
