@@ -50,6 +50,13 @@ Facts FactsOf(Model& m, const Volume& volume) {
   return FactsOfVolume(m, volume, /*with_trials=*/false);
 }
 
+Facts UnlessItHasVolumes(const Project& project) {
+  return If(std::ranges::any_of(
+                project.possible,
+                [](const State& each) { return !each.contains("db"); }),
+            kMissing);
+}
+
 std::string AnyForce(Model& m) { return m.Chance(30) ? " --force" : ""; }
 
 std::vector<std::string> ListedBackups(Model& m, const Volume& volume) {
@@ -136,10 +143,7 @@ bool BackUpProject(Model& m) {
     return true;
   }
   const bool schedules = m.Chance(60);
-  Facts facts = If(std::ranges::any_of(
-                       project.possible,
-                       [](const State& each) { return !each.contains("db"); }),
-                   kMissing);
+  Facts facts = UnlessItHasVolumes(project);
   for (const auto& [name, each] : m.data.volumes) {
     if (&m.ProjectOf(name) == &project)
       facts |= FactsOfVolume(m, each, /*with_trials=*/true);

@@ -309,7 +309,7 @@ bool RestoreProject(Model& m) {
   if (any == nullptr || !m.is_authorized()) return false;
   const Project& project = m.ProjectOf(any->app);
   const Volume before = *any;
-  Facts facts = 0;
+  Facts facts = UnlessItHasVolumes(project);
   for (auto& [name, each] : m.data.volumes) {
     if (&m.ProjectOf(name) != &project) continue;
     facts |= FactsOf(m, each) | If(each.replica > 0, kLosesData);
