@@ -22,10 +22,11 @@ bool ProvesDefinition(const DeploymentPlan& plan, const Workload& workload,
 }
 
 // A rollback does not run a one-shot app again, and a later run says nothing
-// about the revision that has failed.
+// about the revision that has failed. No deployment runs a scheduled app, so
+// its revision works whenever its deployment does.
 bool KeepsFailure(const Workload& workload, const Revision& revision) {
   return revision.outcome == Revision::Outcome::kFailed &&
-         RunsOnce(*workload.active) &&
+         RunsOnce(*workload.active) && !IsScheduled(*workload.active) &&
          workload.completed_config != workload.active->last_config_change_at;
 }
 
