@@ -66,8 +66,11 @@ void HostOperations::Start() {
   store_.Load();
   for (const auto& [number, operation] : all()) {
     if (HasEnded(operation)) continue;
-    if (const char* cause = WhyOutdated(parts_.context, operation))
-      End(store_.Edit(number), HostOperation::FAILED, cause);
+    const char* const cause = WhyOutdated(parts_.context, operation);
+    if (cause == nullptr) continue;
+    HostOperation& outdated = store_.Edit(number);
+    outdated.add_codes(client::kUnavailableCode);
+    End(outdated, HostOperation::FAILED, cause);
   }
   if (!all().empty()) store_.Commit([this] { AdvanceAfter({}); });
 }
