@@ -225,7 +225,9 @@ bool BeginEmpty(Model& m) {
   volume->may_be_missing = true;
   volume->is_scheduled = false;
   volume->requested.insert(0);
-  m.Run("volume delete " + volume->name, FactsOf(m, *volume));
+  // After its restart, an agent reports a user's end only at the next poll.
+  m.Run("volume delete " + volume->name,
+        FactsOf(m, *volume) | If(!m.checks.IsCalmSince(began), kInUse));
   CompleteFile(m, project, file);
   if (!Deploy(m, project, file) || volume->found.back() != 0 ||
       !BackUp(m, *volume, 1, method))
