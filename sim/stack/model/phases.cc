@@ -213,6 +213,11 @@ void RestartLeaders(Model& m) {
                             absl::StrContains(apps, " delayed for ");
     return is_waiting ? apps : "";
   });
+  // Marathon records a late success some seconds after the last port opens.
+  if (std::ranges::any_of(m.programs.running, [&](const auto& each) {
+        return each.second.since > m.now() - 3s;
+      }))
+    m.stack.world.RunFor(3s);
   const std::string changes = ChangesAfter(m.stack, m.client, m.random(), [&] {
     std::vector<Node*> left = {product.cluster.Leader(),
                                product.marathon.Leader(),
