@@ -1,5 +1,6 @@
 #include "core/client/framework_client.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -140,10 +141,16 @@ FrameworkClient::FrameworkClient(io::Clock& clock, io::Network& network,
 
 void FrameworkClient::Open(std::vector<io::Endpoint> servers) {
   servers_ = std::move(servers);
-  channel_.emplace(transport_,
-                   Channel::Options{.origins = OriginsAt(servers_),
-                                    .authorization = authorization_,
-                                    .connect_timeout = transport_.timeout});
+  Channel::Options options = {.origins = OriginsAt(servers_),
+                              .authorization = authorization_};
+  // A host without power does not refuse a connection, so it gets only a share
+  // of the time if another may answer. A slow link needs a longer timeout.
+  options.connect_timeout =
+      servers_.size() == 1
+          ? transport_.timeout
+          : std::min(transport_.timeout,
+                     std::max(options.connect_timeout, transport_.timeout / 6));
+  channel_.emplace(transport_, std::move(options));
   channel_->set_reload_login(reload_);
 }
 

@@ -275,6 +275,14 @@ SCENARIO(Commands, AChangePassesAServerWithoutALeader) {
 }
 
 // Its kernel accepts the connection, so the change would be in doubt.
+SCENARIO(Commands, ADeadServerIsSoonPassedOver) {
+  CommandSite s(world, 3);
+  s.stack.product.marathon.instances().front()->LosePower();
+  world.RunFor(1min);
+  const io::Instant began = world.now();
+  EXPECT_NOW(s.Does("apps") && world.now() - began < 7s);
+}
+
 SCENARIO(Commands, AChangePassesAStalledServer) {
   CommandSite s(world, 3);
   s.stack.faults.Stall(*s.stack.product.marathon.instances()[0], 5min);
