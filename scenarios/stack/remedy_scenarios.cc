@@ -544,6 +544,24 @@ std::string WriteMigration(AdvisedUser& u, int number) {
 constexpr char kRestore[] = "volume restore /m --backup=latest";
 constexpr char kLack[] = "older than the last run of /m/migrate";
 
+SCENARIO(Remedies, ACopyOnARetiredHostRaisesNoAlarm) {
+  AdvisedUser u(world);
+  u.Does(u.Writes("m",
+                  "{services: {db: {$I, volumes: ['x:/x']}}, volumes: {x: }}"));
+  u.Does("volume backup /m --repository=s3:b --password_file=/key");
+  sim::AgentNode& host = u.HostOf("/m/db");
+  // Marathon reads the list of agents every 10 s.
+  world.RunFor(world.seed() % 5 * 2s);
+  host.Kill();
+  u.Does("drain --mark_gone --leave_volumes --now " + host.ip());
+  u.Does("volume restore /m --backup=latest --detach");
+  for (int second = 0; second < 30; ++second) {
+    world.RunFor(1s);
+    REQUIRE_NOW(!absl::StrContains(u.Sees("status --json"), "volume_diverged"));
+  }
+  u.Does("volume list --deleted --json", "laterWrites");
+}
+
 SCENARIO(Remedies, AMigrationWaitsForItsDataAndIsMissedInOlderData) {
   AdvisedUser u(world);
   const auto release = [&](int number) { return WriteMigration(u, number); };

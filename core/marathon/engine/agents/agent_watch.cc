@@ -11,6 +11,13 @@
 #include "core/wire/agent_list.h"
 
 namespace quorate::marathon {
+namespace {
+
+void Unlist(KnownAgent& known) {
+  known = {.agent = known.agent, .only_platform = known.only_platform};
+}
+
+}  // namespace
 
 AgentWatch::AgentWatch(Context& context, CallQueue& calls, Listener& listener)
     : context_(context),
@@ -69,8 +76,7 @@ void AgentWatch::OnDisconnected() {
 
 void AgentWatch::UnlistAll() {
   if (table_.agents_.size() >= AgentTable::kMaxAgents) table_.agents_.clear();
-  for (auto& [id, known] : table_.agents_)
-    known = {.agent = known.agent, .only_platform = known.only_platform};
+  for (auto& [id, known] : table_.agents_) Unlist(known);
 }
 
 template <typename Entry>
@@ -151,6 +157,14 @@ void AgentWatch::OnHolders(const volumes::Report& report) {
   table_.holders_.emplace();
   for (const volumes::Report::Agent& agent : report.agents())
     table_.holders_->insert(agent.id());
+  // The report is newer than the list, which may still have a retired agent.
+  bool changed = false;
+  for (auto& [id, known] : table_.agents_) {
+    if (!known.registered || !table_.IsRemoved(id)) continue;
+    Unlist(known);
+    changed = true;
+  }
+  if (changed) listener_.OnAgentsChanged();
 }
 
 void AgentWatch::OnSuspects(const std::string& ids) {
