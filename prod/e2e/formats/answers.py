@@ -31,7 +31,9 @@ class Listing(NamedTuple):
     def items(self, answer: Any) -> list[Any]:
         found = answer if isinstance(answer, list) else [answer]
         for key in self.keys.split():
-            found = [item for each in found for item in each[key]]
+            values = [each[key] for each in found]
+            found = [item for value in values for item in (
+                value if isinstance(value, list) else [value])]
         return found
 
     def matches(self, actual: Any, expected: Any) -> bool:

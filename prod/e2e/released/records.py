@@ -54,7 +54,7 @@ OF_RELEASE = {"3.1": _OF_3_1, "3.2": _OF_3_2, "3.3": _OF_3_3, "3.4": _OF_3_4}
 SCHEDULE = Listing(MASTER, "/ui/backup-schedule", fields="settings")
 VERDICTS = Listing(MARATHON, "/v2/quorate/apps", "apps", "id verdict")
 OF_A_TRIAL = (
-    Listing(MASTER, "/ui/problems", fields="trial"),
+    Listing(MASTER, "/ui/problems", "trial", "pauses"),
     Listing(MASTER, "/ui/alerts", "receivers"),
     Listing(MARATHON, "/v2/apps", "apps", "id instances labels"),
     Listing(CHRONOS, "/v1/scheduler/jobs", fields="name disabled"),

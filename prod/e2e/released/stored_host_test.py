@@ -139,11 +139,8 @@ class Version33Test(Version32Test):
         return set(self.host.run(
             f"find {blog.REPOSITORY} -path '*/snapshots/*'").split())
 
-    def assert_the_old_backups_expire(self):
-        """Each schedule keeps one backup. The volume's is soon due by itself,
-        and the cluster's is told that its last backup is one period old."""
-        self.host.run("systemctl stop mesos-backup.timer; "
-                      "systemctl start mesos-backup")
+    def back_up_the_cluster(self):
+        """Tells the schedule that its last backup is one period old."""
         schedule = founded.ask(self.host, records.MASTER, records.SCHEDULE.path)
         founded.write(self.host, {"due": json.dumps({
             **schedule, "everySeconds": 86400,
@@ -153,6 +150,13 @@ class Version33Test(Version32Test):
                 -u admin:$(jq -r .secret admin/credential.json) \\
                 https://{self.site.ip(self.host)}:5050{records.SCHEDULE.path}
             mesos backup --if_due""")
+
+    def assert_the_old_backups_expire(self, backups=1):
+        """Each schedule keeps one backup, and the volume's is soon due."""
+        self.host.run("systemctl stop mesos-backup.timer; "
+                      "systemctl start mesos-backup")
+        for _ in range(backups):
+            self.back_up_the_cluster()
         eventually(lambda: self.assertEqual(
             self.snapshots() & self.old_snapshots, set()), 400)
         self.assertEqual(len(self.old_snapshots), 2)
@@ -172,7 +176,8 @@ class Version33Test(Version32Test):
         super().test_a_new_host_restores_the_backups()
         founded.run(self.host, "mesos volume restore blog --backup=latest")
         self.site.use_blog(self.host)
-        self.assert_the_old_backups_expire()
+        # The first two remove nothing, since the original may still run.
+        self.assert_the_old_backups_expire(backups=3)
 
     def test_a_new_host_restores_the_file(self):
         self.boot(2, "srv root")

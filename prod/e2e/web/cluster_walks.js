@@ -347,7 +347,7 @@ export const clusterWalks = {
     await page.goto(url);
     await signIn("admin", password);
     await see("This cluster is a trial");
-    assert.match(await page.title(), /^Trial · /);
+    await page.waitForFunction(() => document.title.startsWith("Trial · "));
     await shoot(`trial at ${new URL(url).port}`);
   },
 
