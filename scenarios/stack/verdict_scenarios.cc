@@ -259,6 +259,9 @@ SCENARIO(Routes, ADeploymentFailsUnlessALoadBalancerConnects) {
   balancer.reaches = [](const auto&) { return false; };
   s.Expect(s.Run(keys + "[A=1]", {80}), false, fault);
   s.Expect(s.stack.mesos.Run("status"), false, fault);
+  s.Expect(s.stack.mesos.Run("scale /stall/web 2"), true,
+           "warning: /stall/web: 2 of 2 running; it listens");
+  s.Expect(s.stack.mesos.Run("scale /stall/web 1"), true, fault);
   balancer.Kill();
   balancer.Restart();
   world.RunFor(70s);

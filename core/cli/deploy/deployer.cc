@@ -68,6 +68,14 @@ std::string ObstacleLine(const client::AppSummary& app) {
   return absl::StrCat(Printable(app.id), ": ", Printable(app.obstacle));
 }
 
+// A change such as scaling succeeds without mending an earlier fault.
+std::vector<std::string> WarningsWithFault(const client::AppSummary& app) {
+  std::vector<std::string> lines = WarningLines(app);
+  if (app.verdict && app.verdict->state == "failed" && !app.reason.empty())
+    lines.push_back("warning: " + SummaryLine(app));
+  return lines;
+}
+
 // The volumes that may be gone after the change `dry_run` has been rolled back.
 std::string LostVolumes(const client::DryRun& dry_run) {
   std::string text;
@@ -560,7 +568,7 @@ void Deployer::Conclude(std::string message) {
       result_.apps = answer->apps;
       for (const client::AppSummary& app : answer->apps) {
         if (IsInFile(app) && !replaced.contains(app.id))
-          Warn(WarningLines(app));
+          Warn(WarningsWithFault(app));
       }
     } else if (!absl::IsNotFound(answer.status())) {
       print_(absl::StrCat("could not ask for warnings: ",
