@@ -37,6 +37,7 @@ void ServiceInstance::Read(const Field& in) {
 void Routes::Read(const Field& in) {
   in.Optional("labels", labels);
   in.Required("ports", ports);
+  in.Optional("inDoubt", in_doubt);
 }
 
 void ServedApp::Read(const Field& in) {

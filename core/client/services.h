@@ -57,6 +57,7 @@ struct ServiceInstance {
 struct Routes {
   std::map<std::string, std::string> labels;
   std::vector<ServicePort> ports;
+  bool in_doubt = false;  // See discovery::Service.
 
   void Read(const Field& in);
 };

@@ -81,6 +81,8 @@ struct Service {
   // The version, if a deployment waits to hear that it is served.
   std::string deploying = {};
   bool gets_every_client = false;  // See marathon::ServicePolicies.
+  // Set for one of `versions` if its servers are all on hosts that are silent.
+  bool in_doubt = false;
   bool operator==(const Service&) const = default;
 };
 

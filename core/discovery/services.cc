@@ -82,10 +82,12 @@ void EncodeRoutes(const Service& service, json::JsonWriter& out) {
   out.EndObject().Key("ports").StartArray();
   for (const ServicePort& port : service.ports) EncodePort(port, out);
   out.EndArray();
+  if (service.in_doubt) out.Key("inDoubt").Bool(true);
 }
 
 void ParseRoutes(const client::Routes& given, Service& service) {
   service.labels = given.labels;
+  service.in_doubt = given.in_doubt;
   for (const client::ServicePort& port : given.ports) {
     service.ports.push_back(ParsePort(port));
     for (const client::ServiceEndpoint& endpoint : port.endpoints) {

@@ -98,6 +98,17 @@ std::string Destinations(const Services& services) {
   return absl::StrJoin(digits, " ", absl::PairFormatter("="));
 }
 
+TEST(VersionsTest, AVersionInDoubtKeepsOnlyTheRoutesThatNoOtherServes) {
+  Services services =
+      Upgrading({{"HAPROXY_0_VHOST", "a,b"}}, {{"HAPROXY_0_VHOST", "b"}});
+  std::vector<Service>& versions = services.at("/a").versions;
+  versions[0].in_doubt = true;
+  EXPECT_EQ(Destinations(ParseServices(EncodeServices(services)).value()),
+            "a/=1 b/=2 port 10000=2");
+  versions[1].in_doubt = true;
+  EXPECT_EQ(Destinations(services), "a/=1 b/=12 port 10000=12");
+}
+
 TEST(VersionsTest, ARouteLeadsToTheVersionsThatAskForIt) {
   const auto after = [](Labels next) {
     next.emplace("HAPROXY_0_VHOST", "a");

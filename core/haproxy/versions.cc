@@ -58,6 +58,7 @@ class VersionRoutes {
         routes_[host][path].emplace(version, source);
     }
     port.servers = port.service->ports[port.index].servers;
+    if (port.service->in_doubt) in_doubt_.insert(source);
     port.service = &service_;
     sources_.push_back(std::move(port));
   }
@@ -109,10 +110,16 @@ class VersionRoutes {
     return sources;
   }
 
-  VersionPort Joined(const Sources& sources) const {
-    const auto serving = std::ranges::find_if(sources, [&](const auto& entry) {
+  VersionPort Joined(Sources sources) const {
+    const auto has_servers = [&](const auto& entry) {
       return !sources_[entry.second].servers->empty();
+    };
+    Sources certain = sources;
+    std::erase_if(certain, [&](const auto& entry) {
+      return in_doubt_.contains(entry.second);
     });
+    if (std::ranges::any_of(certain, has_servers)) sources = certain;
+    const auto serving = std::ranges::find_if(sources, has_servers);
     VersionPort joined =
         sources_[(serving == sources.end() ? sources.begin() : serving)
                      ->second];
@@ -156,6 +163,7 @@ class VersionRoutes {
   const Service& service_;
   const Settings& settings_;
   Requests sources_;
+  std::set<size_t> in_doubt_;  // Indices into `sources_`.
   std::map<uint16_t, Sources> ports_;
   std::map<std::string, ByPath> routes_;  // By host.
 };

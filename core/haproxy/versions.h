@@ -4,6 +4,7 @@
 // A port, or a pair of a host and a path, leads to the versions that ask for
 // it. If several do, the other labels of the oldest one that has servers apply.
 // A version that these labels would expose or break gets none of the requests.
+// One whose hosts are all silent gets only those that no other can take.
 
 #ifndef QUORATE_CORE_HAPROXY_VERSIONS_H_
 #define QUORATE_CORE_HAPROXY_VERSIONS_H_

@@ -124,6 +124,15 @@ std::vector<ListedInstance> ListInstances(const RunSpec& app,
   return listed;
 }
 
+// True if ListInstances can count only lost instances as serving.
+bool IsInDoubt(const Instances& all) {
+  return std::ranges::none_of(all, [](const Instance* each) {
+    return each->condition() == Condition::kRunning &&
+           each->suspicion == Suspicion::kNone &&
+           (Serves(*each) || MayListen(*each));
+  });
+}
+
 // The port of an instance that serves wanted[index]: the one with that service
 // port, or else the one at the same position if it has only been renumbered.
 std::optional<size_t> PortFor(const std::vector<int>& own,
@@ -343,6 +352,7 @@ void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
   out.PutEach("versions", versions,
               [&](const RoutedVersion& version, ObjectWriter& item) {
                 item.Put("labels", version.service.labels);
+                if (IsInDoubt(version.instances)) item.Put("inDoubt", true);
                 PutServicePorts(*version.spec, version.instances, is_served,
                                 item);
               });
