@@ -156,9 +156,14 @@ class SecretSwarm {
       const std::string id(app["id"].AsString());
       const auto& seen = c_.passwords[id];
       const size_t before = seen.size();
-      if (!world_.RunUntil([&] { return seen.size() > before; },
-                           sim::Cluster::kSettleBound)) {
-        return world_.FailStuck("the health checks no longer run for " + id);
+      if (world_.RunUntil([&] { return seen.size() > before; },
+                          sim::Cluster::kSettleBound))
+        continue;
+      // A delayed request may have deleted it since.
+      const json::Value left = c_.Insist({"GET", "/v2/apps"});
+      for (const json::Value& each : left["apps"].items()) {
+        if (each["id"].AsString() == id)
+          return world_.FailStuck("the health checks no longer run for " + id);
       }
     }
   }

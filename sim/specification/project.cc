@@ -156,13 +156,15 @@ int Project::Restore(int64_t version, const Stacks& stacks) {
   for (const auto& [name, stack] : stacks) {
     Service& service = services[name];
     const int replicas = ReplicasAfterRollback(service, stack.back(), true);
-    // Failed containers that stay are no evidence for their new revision.
+    // Failed containers that stay are no evidence for their new revision, and
+    // a revision without replicas gets none.
     const bool stays_failed =
         HasFailed(name) &&
         (service.revision().number == stack.back().number ||
          (service.revision().definition == stack.back().definition &&
           service.replicas == replicas));
-    if (!stays_failed) experience[stack.back().number].has_failed = false;
+    if (!stays_failed && replicas > 0)
+      experience[stack.back().number].has_failed = false;
     service.stack = stack;
     service.exists = true;
     SetReplicas(service, replicas);

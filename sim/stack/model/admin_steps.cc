@@ -143,6 +143,8 @@ bool ReadOutput(Model& m) {
        {"logs --search=absent", false},
        {"stats", true},
        {"stats --seconds=600", true}});
+  const bool may_lack_output =
+      line.starts_with("logs") && m.programs.Of(*process).may_lack_output;
   const Exit exit = m.Run(
       line + " " +
           (project.is_group || m.Chance(70) ? process->app : project.name),
@@ -152,7 +154,8 @@ bool ReadOutput(Model& m) {
           If(project.open_commands > 0 || !m.IsInTouch(*process->host),
              kMissing));
   if (!exit.status.ok() || !project.steady.contains(NameOf(process->app)) ||
-      process->started > exit.began - 2s || !m.IsInTouch(*process->host))
+      (has_output && may_lack_output) || process->started > exit.began - 2s ||
+      !m.IsInTouch(*process->host))
     return true;
   const std::string expected =
       absl::StrCat(process->Variable("MESOS_TASK_ID"), " ",

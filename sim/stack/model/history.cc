@@ -348,6 +348,7 @@ void AwaitLateSuccesses(Model& m, Project& project) {
     for (const auto& [name, since] : project.steady) {
       if (!IsOneShot(name) && project.history.rules.HasFailed(name) &&
           project.state.at(name).replicas > 0 &&
+          !project.IsDefective(project.state.at(name)) &&
           !AwaitsRemoval(m, project.IdOf(name)))
         return name + " in " + DescribeHistory(project, project.history.rules);
     }

@@ -283,6 +283,7 @@ void Model::OnFault(const Host* node, FaultInjector::Report::Effect effect) {
   if (std::exchange(place_of_fault_, place) != place && !checks.is_calm())
     traffic.ForgetLosses();
   traffic.EndPlans();
+  if (effect == kBadDisk) programs.OnDiskFault();
   Product& product = stack.product;
   const auto is_near = [&](const Host* other) {
     return node == nullptr || other->ip() == node->ip();

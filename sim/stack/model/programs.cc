@@ -93,6 +93,15 @@ void Programs::OnStarted(const Instance& instance, const Release& release) {
       release.is_app ? instance.address.ToString()
                      : kernel.AddressOf(instance.spec.id)};
   Update(process, /*is_new=*/true);
+  OnDiskFault();
+}
+
+void Programs::OnDiskFault() {
+  for (auto& [id, process] : running) {
+    process.may_lack_output |=
+        process.instance->host->files().full() &&
+        stack_.world.now() < process.instance->started + 100ms;
+  }
 }
 
 void Programs::Tick() {

@@ -49,6 +49,8 @@ class Programs {
     bool listens = false;
     io::Instant since;       // The last change of those two.
     io::Instant busy_until;  // The end of its last request.
+    // Its host had no space when it printed its line.
+    bool may_lack_output = false;
     // The containers that have had a route to it since its host was lost.
     std::set<std::string> routed_callers;
     // When each of its routes last had a server, or needed none.
@@ -61,6 +63,7 @@ class Programs {
   // `release` outlives the process.
   void OnStarted(const Instance& instance, const Release& release);
   void OnEnded(const Instance& instance) { running.erase(instance.spec.id); }
+  void OnDiskFault();
   void Tick();
 
   Process& Of(const Instance& instance) { return running.at(instance.spec.id); }

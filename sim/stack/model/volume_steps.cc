@@ -620,10 +620,17 @@ void ReplaceReplica(Model& m, Volume& volume, bool forces) {
                    (FailsCheck(m.programs.Of(*each).defect) &&
                     m.programs.Of(*each).since < began - 25s);
           });
-  const Facts facts =
-      FactsOf(m, volume) | If(is_last || has_primary, kLosesData) |
-      If(volume.writer->ended || m.ProjectOf(volume.app).open_commands > 0,
-         kMissing);
+  // The process of a replica that was scaled away may still be stopping.
+  const bool is_scaled_away =
+      m.ProjectOf(volume.app)
+          .MayHave([&](const std::string& name, const Service& each) {
+            return name == NameOf(volume.app) && each.replicas < volume.replica;
+          });
+  const Facts facts = FactsOf(m, volume) |
+                      If(is_last || has_primary, kLosesData) |
+                      If(is_scaled_away || volume.writer->ended ||
+                             m.ProjectOf(volume.app).open_commands > 0,
+                         kMissing);
   if (m.is_authorized()) {
     m.Disturb(volume.app);
     volume.requested.insert(0);
