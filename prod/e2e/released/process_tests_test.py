@@ -101,13 +101,21 @@ def adapt(source):
         file.write_text(text)
 
 
-def fetch_downloads(source):
+def downloads_of(rule):
+    """Since 3.4, a test may use only the downloads that its rule names."""
+    return [tag.removeprefix("downloads:") for tag in values(rule, "tags")
+            if tag.startswith("downloads:")]
+
+
+def fetch_downloads(source, rules):
     """Since 3.3, the tests have no network, and rely on the cache."""
     if (source / "prod/e2e/packages/downloads.py").exists():
+        names = {name for rule in rules for name in downloads_of(rule)}
         subprocess.run(
             [sys.executable, "-m", "prod.e2e.packages.downloads",
-             *["--all"] * SLOW],
-            cwd=source, check=True, env={**os.environ, "PYTHONPATH": "."})
+             *(sorted(names) or ["--all"] * SLOW)],
+            cwd=source, check=True,
+            env={**os.environ, "PYTHONPATH": ".", "TEST_TARGET": ""})
 
 
 def with_only_the_guides(source, guides):
@@ -119,7 +127,7 @@ def with_only_the_guides(source, guides):
     return tree
 
 
-def run(source, command):
+def run(source, command, downloads):
     scratch = tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR"))
     os.chmod(scratch, 0o755)
     # The manual names public images, which a dry run looks up.
@@ -130,7 +138,8 @@ def run(source, command):
         status = subprocess.call(
             command, cwd=source, stdout=output, stderr=output, timeout=3600,
             env={**os.environ, "TEST_TMPDIR": scratch, "HOME": scratch,
-                 "TEST_SRCDIR": str(source.parent), **registry})
+                 "TEST_SRCDIR": str(source.parent),
+                 "QUORATE_DOWNLOADS": ",".join(downloads), **registry})
         output.seek(0)
         return status, output.read()
 
@@ -170,11 +179,11 @@ def load_tests(loader, *_):
     manual = with_only_the_guides(source, guides + ["docs/tutorial.md"] * SLOW)
     add_todays_outputs(source)
     adapt(source)
-    fetch_downloads(source)
     pool = unittest.enterModuleContext(concurrent.futures.ThreadPoolExecutor(
         os.cpu_count() * (1 if SLOW else 2)))
     tier = sorted(label for label, rule in tests.items()
                   if ("slow" in values(rule, "tags")) == SLOW)
+    fetch_downloads(source, [tests[label] for label in tier])
     together, alone = [], []
     passed = PASSED.read_text().split() if PASSED.exists() else []
     for label in tier[PART - 1::PARTS]:
@@ -183,7 +192,8 @@ def load_tests(loader, *_):
             continue
         start = functools.partial(run,
                                   manual if "/manual:" in label else source,
-                                  command_of(source, tests[label]))
+                                  command_of(source, tests[label]),
+                                  downloads_of(tests[label]))
         if RELEASE + label in passed:
             alone.append(ReleasedTarget(label + " (passed in this round)"))
         elif "exclusive" in values(tests[label], "tags"):
