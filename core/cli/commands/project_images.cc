@@ -10,6 +10,7 @@
 #include "core/cli/commands/image_upload.h"
 #include "core/cli/compose/builders.h"
 #include "core/cli/compose/names.h"
+#include "core/cli/table.h"
 #include "core/client/projects.h"
 #include "core/wire/built_images.h"
 #include "io/status_macros.h"

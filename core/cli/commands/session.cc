@@ -13,6 +13,7 @@
 #include "core/cli/setup/arguments.h"
 #include "core/cli/setup/help.h"
 #include "core/cli/setup/settings.h"
+#include "core/cli/table.h"
 #include "core/cli/terminal.h"
 #include "core/cli/zookeeper_masters.h"
 #include "core/client/causes.h"

@@ -10,6 +10,7 @@
 #include "core/marathon/http/projects.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/names.h"
 
 namespace quorate::marathon::handlers {
 namespace {

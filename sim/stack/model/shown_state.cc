@@ -13,6 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/chronos/http/api.h"
+#include "core/json/copy.h"
 #include "core/marathon/http/api.h"
 
 namespace quorate::sim::stack::model {

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/auth/access_token.h"
 #include "core/auth/secret.h"
+#include "core/json/copy.h"
 #include "core/master/state/cluster.h"
 #include "sim/stack/model/phases.h"
 #include "sim/stack/model/reports.h"
