@@ -70,12 +70,21 @@ class Bench:
                 "restart": "always", "environment": [f"RELEASE={release}"]}
 
     def _answer_time(self, system: systems.System) -> float:
+        """Requests overlap, because one that comes just before the server
+        listens gets no answer, and its timeout must not count."""
+        def ask() -> float | None:
+            response = http_client.try_request((system.ip, PORT), "GET", "/",
+                                               timeout=0.03)
+            return time.time() if response.status == 200 else None
+
         deadline = time.time() + PATIENCE_SECONDS
-        while http_client.try_request(
-                (system.ip, PORT), "GET", "/", timeout=0.03).status != 200:
-            assert time.time() < deadline, system.name + " does not answer"
-            time.sleep(0.005)
-        return time.time()
+        requests: list[concurrent.futures.Future[float | None]] = []
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            while not any(each.done() and each.result() for each in requests):
+                assert time.time() < deadline, system.name + " does not answer"
+                requests.append(pool.submit(ask))
+                time.sleep(0.005)
+        return min(filter(None, (each.result() for each in requests)))
 
     def _start(self, system: systems.System,
                service: dict[str, Any]) -> tuple[float, float]:

@@ -1,5 +1,5 @@
 """Measures the headline figures beside the peers and the previous release, and
-writes them into performance.md. Needs root, and about 35 minutes."""
+writes them into performance.md. Needs root, and about 40 minutes."""
 
 import argparse
 import json

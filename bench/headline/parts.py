@@ -94,7 +94,7 @@ class Parts:
                     yield work, "ZooKeeper", gaps["zookeeper"]
                     yield work, FLOOR, events[failover_bench.FLOOR][FLOOR]
 
-    def nomad(self, rounds: int = 3) -> Samples:
+    def nomad(self, rounds: int = 5) -> Samples:
         rows = "post scale replace task-memory idle-memory start rate".split()
         for name in by_turns([self._previous, OURS], rounds):
             for work, row in self._run(
