@@ -258,6 +258,22 @@ class CgroupV1Test(SnapshotsTest):
 
     test_named_volumes_are_of_one_moment = None
 
+    def test_a_pause_begins_although_a_process_was_in_vfork(self):
+        self.start_counter(
+            NAMED, WAL, cmd="while /bin/true; do :; done & " * 4 + COUNTER)
+        # The script runs timeout after it has asked for the freeze. This asks
+        # anew until the freezer misses a process.
+        with self.tool("timeout", """state=$VOLUME_FREEZERS/freezer.state
+                case $* in *copy_frozen*) for try in $(seq 100); do
+                  sleep 0.1; grep -q FREEZING $state && break
+                  echo THAWED > $state; sleep 0.1; echo FROZEN > $state
+                done; esac
+                exec /usr/bin/timeout "$@" """):
+            self.assertIn("paused for", self.mesos(
+                "volume", "backup", "db/rows", "--max_pause=5secs",
+                *self.flags))
+        self.await_rows()
+
 
 @root_only
 class FilesTest(BackupTest):

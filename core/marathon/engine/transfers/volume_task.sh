@@ -372,10 +372,22 @@ are_frozen() {
   done
 }
 
+# cgroup v1 misses a process that is entering vfork, until it is asked again.
+await_frozen() {
+  local cgroup
+  until are_frozen; do
+    sleep 0.002
+    for cgroup in "${freezers[@]}"; do
+      ! grep -qsx FREEZING "$cgroup/freezer.state" ||
+        echo FROZEN >"$cgroup/freezer.state" || [[ ! -d $cgroup ]]
+    done
+  done
+}
+
 action_copy_frozen() {
   local i
   trap - ERR
-  until are_frozen; do sleep 0.002; done
+  await_frozen
   for i in "${!directories[@]}"; do
     : >"${copies[i]}/paused"
     entries "${directories[i]}" >"${copies[i]}/wanted"
