@@ -367,6 +367,8 @@ class FoundingTest(unittest.TestCase):
         self.interrupt(first, "mesos init", "[ -e /etc/mesos-security ]")
         self.interrupt(first, "mesos init", "[ -e /var/lib/mesos-master ]")
         self.timed(first, "mesos init")
+        # mesos-renew writes this file shortly after `mesos init` has returned.
+        eventually(lambda: first.run("cat /etc/mesos-security/marathon-ports"))
         settings = first.run(SETTINGS)
         first.run("mesos init")
         self.assertEqual(first.run(SETTINGS), settings)

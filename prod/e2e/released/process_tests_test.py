@@ -35,6 +35,11 @@ ADAPTATIONS = {
     # The packages install all helpers, but the harness copies them by name.
     "prod/local/cluster.py": (r"^AGENT_PROGRAMS = \([^)]*\)",
                               f"AGENT_PROGRAMS = {cluster.AGENT_PROGRAMS}"),
+    # mesos-renew writes this file shortly after `mesos init` has returned.
+    "prod/e2e/packages/founding_test.py": (
+        r"(?=settings = first.run\(SETTINGS\))",
+        "eventually(lambda: first.run("
+        "'cat /etc/mesos-security/marathon-ports')); "),
 }
 _ADAPTATIONS_BEFORE_3_4 = {
     # An example with an absolute path would overwrite this machine's file.
