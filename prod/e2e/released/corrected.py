@@ -63,10 +63,16 @@ _SINCE_3_2 = {
     "test_a_backup_is_restored_onto_new_hosts":
         "Repeated backups of one day displaced those of earlier days.",
 }
+_OF_3_4 = {
+    "prod.e2e.packages.disaster_test.SharedLocationTest."
+    "test_the_lost_cluster_keeps_its_backups_and_continues_them":
+        "A restored cluster's first backup removed those of its original, "
+        "which might still run.",
+}
 WRONG_RESULTS = {"3.1": _OF_3_1 | _OF_BOTH,
                  "3.2": _OF_3_2 | _OF_BOTH | _SINCE_3_2,
                  "3.3": _OF_3_3 | _SINCE_3_2,
-                 "3.4": {}}
+                 "3.4": _OF_3_4}
 
 # These compare the programs with the release's own reference pages, so every
 # new flag, metric or route fails them. //third_party:released_sources_test
