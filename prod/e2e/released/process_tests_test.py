@@ -40,6 +40,9 @@ ADAPTATIONS = {
         r"(?=settings = first.run\(SETTINGS\))",
         "eventually(lambda: first.run("
         "'cat /etc/mesos-security/marathon-ports')); "),
+    # The page before it, which has two filters, may still be shown.
+    "prod/e2e/web/walks.js": (r'(?<=main.getByRole\("searchbox")(?=\).waitFor)',
+                              ', { name: "Filter agents" }'),
 }
 _ADAPTATIONS_BEFORE_3_4 = {
     # An example with an absolute path would overwrite this machine's file.

@@ -689,7 +689,7 @@ const walks = {
     await see("No maintenance is scheduled");
 
     await go("Agents");
-    await main.getByRole("searchbox").waitFor();
+    await main.getByRole("searchbox", { name: "Filter agents" }).waitFor();
     await page.keyboard.press("/");
     await page.keyboard.type("rack:r2");
     await row("rack:r1").waitFor({ state: "detached" });
