@@ -33,7 +33,7 @@ CLEAN = pathlib.Path.home() / ".cache/quorate/clang-tidy"
 # the common libraries. Those of other libraries are in their users' flags.
 PACKAGES = pathlib.Path(".bazelrc.local")
 CONFIG = pathlib.Path(".clang-tidy")
-RELEASES = pathlib.Path("docs/reference/releases.md")
+RELEASES = pathlib.Path("CHANGELOG.md")
 
 _INCLUDE = re.compile(rb'^\s*#\s*include\s*["<]([^">]+)', re.MULTILINE)
 # These only concern the output or the build's precompiled headers, which belong

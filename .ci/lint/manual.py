@@ -12,9 +12,9 @@ import sys
 from collections.abc import Iterator
 
 _MAX_WORDS = 56_000
-# The generated pages, and the notes that grow with each release.
+# The generated pages.
 _UNCOUNTED = ("docs/reference/flags.md", "docs/reference/metrics.md",
-              "docs/reference/routes.md", "docs/reference/releases.md")
+              "docs/reference/routes.md")
 _LINK_TARGET = re.compile(r"\]\([^)\s]+\)")
 # Whole words only: the names of alerts and metrics are released.
 _TERM = re.compile(

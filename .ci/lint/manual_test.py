@@ -23,7 +23,7 @@ class ManualTest(unittest.TestCase):
         (root / "docs/reference").mkdir(parents=True)
         (root / "README.md").write_text("word\n" * 55_996)
         (root / "docs/reference/limits.md").write_text("| a-b  `c` |\n")
-        for name in ("flags", "metrics", "routes", "releases"):
+        for name in ("flags", "metrics", "routes"):
             (root / f"docs/reference/{name}.md").write_text("generated")
         self.assertEqual(list(manual.length_errors(root)), [])
 

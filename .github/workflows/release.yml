@@ -34,5 +34,5 @@ jobs:
         run: |
           tar -C dist -cf "dist/quorate-$GITHUB_REF_NAME-release.tar" release
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag \
-            --notes="See docs/reference/releases.md." \
+            --notes="See CHANGELOG.md." \
             dist/quorate-*-release.tar dist/release/quorate-* dist/release/SHA256SUMS*

@@ -124,6 +124,8 @@ def lay_out(source: pathlib.Path, binaries: pathlib.Path, stage: pathlib.Path,
     shutil.copytree(source / "docs", stage / "quorate/usr/share/doc/quorate",
                     ignore=shutil.ignore_patterns("BUILD.bazel"),
                     copy_function=shutil.copyfile)
+    shutil.copyfile(source / "CHANGELOG.md",
+                    stage / "quorate/usr/share/doc/quorate/CHANGELOG.md")
     for file in (source / "prod/examples/postgres").glob("*.*"):
         shutil.copy(file, new_file(
             stage / "quorate/usr/share/quorate/examples/postgres" / file.name))

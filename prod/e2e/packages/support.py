@@ -18,8 +18,9 @@ from prod.local import http_client
 
 _T = TypeVar("_T")
 # With the programs, these are all the files that a build gets to see.
-_SOURCES = ("LICENSE docs/tutorial.md prod/cmd/haproxy/*.sh prod/deb/**/* "
-            "prod/examples/postgres/* prod/manual/*.py prod/monitoring/*")
+_SOURCES = ("CHANGELOG.md LICENSE docs/tutorial.md prod/cmd/haproxy/*.sh "
+            "prod/deb/**/* prod/examples/postgres/* prod/manual/*.py "
+            "prod/monitoring/*")
 _KEEP_UNUSED_SECONDS = 24 * 3600
 
 
