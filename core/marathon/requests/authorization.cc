@@ -222,18 +222,20 @@ absl::Status CheckNewName(const Caller& caller, const Catalog& catalog,
 }
 
 // The longest path wins, so a new route takes requests from a shorter one.
-// Teams may share a site in this way, unless the owner of that route objects.
+// Teams share a site in this way only if the owner of that route agrees.
 absl::Status CheckNewRoute(const Caller& caller, const Catalog& catalog,
                            const std::string& id, const std::string& claim) {
   for (const std::string& rival : catalog.claims().ReceiversOf(claim)) {
     const RunSpecPtr owner = catalog.FindSpec(rival);
     const auto label = owner->labels.find(kExclusivePathsLabel);
-    if (label == owner->labels.end() || label->second != "true") continue;
+    if (label != owner->labels.end() && label->second == "false") continue;
     if (caller.May(Right::kDeploy, rival)) continue;
     return rights::NotAuthorized(absl::StrCat(
         "'", id, "' would take the requests for ", rights::QuotedText(claim),
-        " from another team; choose another host name, or have an "
-        "administrator or a member of both teams deploy this route once"));
+        " from another team; choose another host name, have that team set the "
+        "label ",
+        kExclusivePathsLabel,
+        "=false, or have an administrator deploy this route once"));
   }
   return absl::OkStatus();
 }

@@ -341,10 +341,10 @@ TEST_F(AuthorizationTest, AnotherTeamsPathsCannotBeTaken) {
                         "'HAPROXY_0_VHOST': 'shop.test', 'HAPROXY_0_PATH': '",
                         path, "'}");
   };
-  ASSERT_EQ(c_.PostApp(AppWith(
-                route("/pay", "/pay", "'QUORATE_EXCLUSIVE_PATHS': 'true', "))),
+  ASSERT_EQ(c_.PostApp(AppWith(route("/pay", "/pay"))), "ok");
+  ASSERT_EQ(c_.PostApp(AppWith(route("/blog", "/blog",
+                                     "'QUORATE_EXCLUSIVE_PATHS': 'false', "))),
             "ok");
-  ASSERT_EQ(c_.PostApp(AppWith(route("/blog", "/blog"))), "ok");
   EXPECT_EQ(OfApp(route("/prod/shop/web", "/blog/shop")), "ok");
   ASSERT_EQ(c_.PostApp(AppWith(route("/prod/shop/cart", "/pay/cart"))), "ok");
   for (const char* path : {"/pay/a", "/pay/login", "/payment"}) {
