@@ -1,6 +1,6 @@
 // Host ports that admit only the cluster's hosts and some networks, so that a
-// client cannot go around a load balancer's allow list. A framework names them
-// in a variable of the task:
+// client cannot go around a load balancer's allow list, password or TLS. A
+// framework names them in a variable of the task:
 //
 //   QUORATE_RESTRICTED_PORTS=31000,10.1.0.0/16,10.2.0.7 31001
 

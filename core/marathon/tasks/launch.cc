@@ -13,6 +13,7 @@
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
 #include "core/haproxy/port_request.h"
+#include "core/haproxy/settings.h"
 #include "core/marathon/catalog/claims.h"
 #include "core/marathon/json/stored.h"
 #include "core/marathon/spec/encoding.h"
@@ -20,6 +21,7 @@
 #include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/resolved_image.h"
 #include "core/marathon/spec/service_policies.h"
@@ -30,6 +32,7 @@
 #include "core/marathon/tasks/ids.h"
 #include "core/marathon/tasks/service_settings.h"
 #include "core/overlay/names.h"
+#include "core/overlay/public_address.h"
 #include "core/overlay/restricted_ports.h"
 #include "core/wire/agent_list.h"
 
@@ -115,27 +118,55 @@ Env VariablesOfLaunch(const Launch& launch, size_t task) {
   return env;
 }
 
-// The task's host ports that the load balancers serve only to some clients.
-overlay::RestrictedPorts PortsWithAllowLists(const Launch& launch,
-                                             size_t task) {
+// The networks that a host port admits besides the agents' hosts, so that no
+// client can go around its route's rules. No value if it admits all clients.
+std::optional<std::set<std::string>> NetworksAdmittedTo(
+    const haproxy::PortRequest& port, const Launch& launch) {
+  const haproxy::Exposure& route = port.exposure;
+  const haproxy::Settings usual;
+  const bool has_plain_port =
+      route.certificate.empty() && route.bind.port != 0 &&
+      route.bind.port != usual.http_port && route.bind.port != usual.https_port;
+  const bool needs_tls =
+      !route.certificate.empty() ||
+      (route.redirect_to_https && (!route.hosts.empty() || !has_plain_port));
+  const bool needs_password = launch.spec.labels.contains(
+      absl::StrCat("HAPROXY_", port.index, "_BASIC_AUTH"));
+  const bool knows_balancers = launch.settings.servers_have_agents;
+  if (needs_password && knows_balancers) return std::set<std::string>();
+  if (!route.allowed_networks.empty()) return route.allowed_networks;
+  if (!needs_password && !needs_tls) return std::nullopt;
+  if (knows_balancers && !has_plain_port) return std::set<std::string>();
+  // A load balancer on a host without an agent must still reach the port. That
+  // host is in a private network only if the agent is.
+  if (!knows_balancers && overlay::IsPublicAddress(launch.instance.agent->ip))
+    return std::nullopt;
+  return std::set<std::string>{"10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12",
+                               "192.168.0.0/16"};
+}
+
+overlay::RestrictedPorts RestrictedPortsOf(const Launch& launch, size_t task) {
   overlay::RestrictedPorts ports;
-  if (std::ranges::none_of(launch.spec.labels, [](const auto& label) {
-        return label.first.ends_with("_ALLOWED_ACL");
-      }))
-    return ports;
+  if (!UsesBalancers(launch.spec)) return ports;
   const haproxy::Service service = ServiceOf(launch.spec);
   for (const auto& port : haproxy::ReadLabels(launch.spec.id, service).ports) {
-    const std::set<std::string>& allowed = port.exposure.allowed_networks;
-    if (allowed.empty() || port.index >= launch.ports.size()) continue;
+    if (port.index >= launch.ports.size()) continue;
     const BoundPort& bound = launch.ports[port.index];
-    if (bound.host && bound.declared.task == task) ports[*bound.host] = allowed;
+    if (!bound.host || bound.declared.task != task) continue;
+    // Its user has published such a port, and agents restrict only offered
+    // ones.
+    if (port.exposure.allowed_networks.empty() &&
+        UnofferedPortsOf(launch.spec).contains({*bound.host, "tcp"}))
+      continue;
+    if (auto networks = NetworksAdmittedTo(port, launch))
+      ports[*bound.host] = *std::move(networks);
   }
   return ports;
 }
 
 void SetEnvironment(const Launch& launch, size_t task, CommandInfo* command) {
   Env env = VariablesOfLaunch(launch, task);
-  if (const auto ports = PortsWithAllowLists(launch, task); !ports.empty())
+  if (const auto ports = RestrictedPortsOf(launch, task); !ports.empty())
     env[overlay::kRestrictedPortsVariable] = {
         overlay::FormatRestrictedPorts(ports)};
   for (auto& [name, value] : env) {

@@ -19,6 +19,8 @@ struct LaunchSettings {
   bool enforce_role = false;  // The setting of the top-level group.
   std::string principal;
   std::optional<Version> created_at;  // See Workload.
+  // Whether the hosts of all load balancers and Marathons run an agent.
+  bool servers_have_agents = false;
 };
 
 // A new instance of `spec` with the host ports of `allocation`.

@@ -97,12 +97,15 @@ class LaunchTest : public testing::Test {
                     0);
     const Allocation allocation = Matcher(spec(), settings_).Take(offer);
     Offer::Operation operation;
-    BuildLaunch(NewInstance(spec(), offer.agent(), allocation,
+    Agent agent = *offer.agent();
+    if (!agent_ip_.empty()) agent.ip = agent_ip_;
+    BuildLaunch(NewInstance(spec(), std::make_shared<Agent>(agent), allocation,
                             InstanceId(spec()->id, kUuid), {}),
                 allocation,
                 {.framework_id = "F",
                  .bridge_name = "bridge0",
-                 .created_at = Version()},
+                 .created_at = Version(),
+                 .servers_have_agents = servers_have_agents_},
                 &operation);
     EXPECT_TRUE(operation.IsInitialized());
     return operation;
@@ -114,7 +117,53 @@ class LaunchTest : public testing::Test {
 
   TestCatalog catalog_;
   MatchSettings settings_;
+  std::string agent_ip_;
+  bool servers_have_agents_ = false;
 };
+
+TEST_F(LaunchTest, AHostPortDoesNotBypassItsRoute) {
+  const std::string password = absl::StrCat(
+      ", 'HAPROXY_0_BASIC_AUTH': 'u:$5$s$", std::string(43, 'a'), "'");
+  const std::string list =
+      ", 'HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL': '1.2.3.4'";
+  const std::string redirect = ", 'HAPROXY_0_REDIRECT_TO_HTTPS': 'true'";
+  const std::string no_port = ", 'HAPROXY_0_PORT': 'none'";
+  constexpr char kOpen[] = "";
+  constexpr char kHosts[] = "31000";
+  constexpr char kListed[] = "31000,1.2.3.4";
+  constexpr char kPrivate[] =
+      "31000,10.0.0.0/8,100.64.0.0/10,172.16.0.0/12,192.168.0.0/16";
+  const struct {
+    std::string labels;
+    const char* founded;
+    const char* by_hand;
+    const char* by_hand_in_public;
+  } kCases[] = {
+      {"", kOpen, kOpen, kOpen},
+      {list, kListed, kListed, kListed},
+      {password, kHosts, kPrivate, kOpen},
+      {password + list, kHosts, kListed, kListed},
+      {", 'HAPROXY_0_BASIC_AUTH': 'mistyped'", kHosts, kPrivate, kOpen},
+      {", 'HAPROXY_0_SSL_CERT': '/a.pem'", kHosts, kPrivate, kOpen},
+      {redirect + no_port, kHosts, kPrivate, kOpen},
+      {redirect + no_port + list, kListed, kListed, kListed},
+      // The service port takes plain HTTP anyway.
+      {redirect, kPrivate, kPrivate, kOpen}};
+  const auto restriction = [&](bool founded, const char* agent_ip) {
+    servers_have_agents_ = founded;
+    agent_ip_ = agent_ip;
+    return Variables(LaunchTask(
+        "cpus:8;mem:4096;ports:[31000-31000]"))["QUORATE_RESTRICTED_PORTS"];
+  };
+  for (const auto& each : kCases) {
+    SCOPED_TRACE(each.labels);
+    Define(absl::StrCat("'cmd': 'run', 'ports': [10000], 'labels': {",
+                        "'HAPROXY_0_VHOST': 'a.test'", each.labels, "}"));
+    EXPECT_EQ(restriction(true, "203.0.113.1"), each.founded);
+    EXPECT_EQ(restriction(false, "10.0.0.1"), each.by_hand);
+    EXPECT_EQ(restriction(false, "203.0.113.1"), each.by_hand_in_public);
+  }
+}
 
 TEST_F(LaunchTest, TheNameOfAJoinedHostDoesNotChangeTemplates) {
   Define(

@@ -484,7 +484,8 @@ LaunchSettings Launcher::SettingsFor(const RunSpec& spec) const {
           .bridge_name = options.mesos_bridge_name,
           .enforce_role = group && group->enforce_role,
           .principal = options.principal,
-          .created_at = context_.state.WorkloadFor(spec.id).created_at};
+          .created_at = context_.state.WorkloadFor(spec.id).created_at,
+          .servers_have_agents = options.port_beside_balancers != 0};
 }
 
 void Launcher::Answer(const std::vector<std::shared_ptr<OfferSlot>>& slots) {
