@@ -57,7 +57,7 @@ struct AgentOptions {
   io::Duration executor_registration_timeout = std::chrono::minutes(1);
   io::Duration executor_reregistration_timeout = std::chrono::seconds(2);
   io::Duration executor_shutdown_grace_period = std::chrono::seconds(5);
-  io::Duration recovery_timeout = std::chrono::minutes(15);
+  io::Duration recovery_timeout = std::chrono::weeks(52);
   io::Duration gc_delay = std::chrono::hours(24 * 7);
   double gc_disk_headroom = 0.1;
   io::Duration disk_watch_interval = std::chrono::minutes(1);

@@ -36,7 +36,7 @@ struct MesosOptions {
   std::string role = "*";
   std::string principal;
   std::string webui_url;  // Empty for the address of the leader.
-  io::Duration failover_timeout = std::chrono::hours(7 * 24);
+  io::Duration failover_timeout = std::chrono::weeks(520);
   io::Duration reconciliation_interval = std::chrono::minutes(10);
   // The filter for an offer that fits none of the queued runs.
   io::Duration decline_duration = std::chrono::seconds(5);

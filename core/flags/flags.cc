@@ -248,9 +248,6 @@ absl::Status FlagSet::Gather(const Sources& sources) {
   AddBelow(ReadFallbacks(*table_, sources.environment), settings_.get(),
            &warnings_);
   RETURN_IF_ERROR(AddClusterValues(*table_, sources, *settings_, warnings_));
-  for (const auto& [name, text] : sources.defaults)
-    settings_->try_emplace(name,
-                           Setting{text, "default", Setting::Source::kFile});
   return JudgeVariables(unsupported_variables_, *table_, sources.environment,
                         &warnings_);
 }

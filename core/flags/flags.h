@@ -79,8 +79,6 @@ struct Sources {
   // which have the form "name=value".
   std::map<std::string, std::string> cluster = {};
   std::vector<std::string> presets = {};
-  // Replaces the defaults of these flags, which must exist.
-  std::map<std::string, std::string> defaults = {};
 };
 
 // A flag of the program that this one replaces, which this one does not

@@ -2,7 +2,7 @@
 
 namespace quorate::hosts {
 
-std::vector<std::string> TimerFlags(absl::string_view program) {
+std::vector<std::string> FormerFlags(absl::string_view program) {
   if (program == "marathon" || program == "chronos")
     return {"--failover_timeout=314496000"};  // 520 weeks.
   if (program == "master") return {"--registry_max_agent_age=520weeks"};
@@ -20,7 +20,6 @@ std::vector<std::string> PolicyFlags(absl::string_view program,
     flags = {"--isolation=auto", "--reconfiguration_policy=additive"};
   if (program == "master" && !cluster_network.empty())
     flags = {"--cluster_network=" + cluster_network};
-  for (const std::string& flag : TimerFlags(program)) flags.push_back(flag);
   return flags;
 }
 

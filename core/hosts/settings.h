@@ -12,11 +12,11 @@
 
 namespace quorate::hosts {
 
-// Lengthens the timers that would end a service or hide a problem. Earlier
-// releases did not write these, so they are also a joined host's defaults.
-std::vector<std::string> TimerFlags(absl::string_view program);
+// Hosts that joined before 4.0 still have files with these flags, whose values
+// are the defaults.
+std::vector<std::string> FormerFlags(absl::string_view program);
 
-// Includes TimerFlags. `cluster_network` is empty if there is none.
+// `cluster_network` is empty if there is none.
 std::vector<std::string> PolicyFlags(absl::string_view program,
                                      const std::string& cluster_network);
 

@@ -19,7 +19,8 @@
 
 namespace quorate::auth {
 struct Config;
-}
+struct Source;
+}  // namespace quorate::auth
 namespace quorate::io {
 class System;
 }
@@ -83,7 +84,7 @@ struct MasterOptions {
   // These control when unreachable and gone agents are pruned from the
   // registry.
   io::Duration registry_gc_interval = std::chrono::minutes(15);
-  io::Duration registry_max_agent_age = std::chrono::hours(24 * 14);
+  io::Duration registry_max_agent_age = std::chrono::weeks(520);
   size_t registry_max_agent_count = 102400;
   io::Duration allocation_interval = std::chrono::seconds(1);
   std::optional<io::Duration> offer_timeout;
@@ -146,16 +147,17 @@ struct MasterOptions {
   size_t registry_snapshot_bytes = 4 << 20;
   // --join_files. Null if hosts cannot join with a token.
   std::shared_ptr<const JoinSettings> joining;
+  // --ssl_ca_file, which a Git follower trusts unless there is `joining`.
+  std::shared_ptr<const auth::Source> authorities = nullptr;
 
   struct ClusterNetwork {
     std::string range;  // "10.200.0.0/14". Empty: there is no such network.
     int port = 4799;    // The port for VXLAN. WireGuard uses the next port.
     // The MTU between hosts. 0 selects the MTU of each host's interface.
     int mtu = 0;
-    bool encrypted = false;
-    // Keeps teams from the cloud's metadata service. Unset is like false, with
-    // a warning.
-    std::optional<bool> blocks_metadata = std::nullopt;
+    std::optional<bool> encrypted = std::nullopt;
+    // Keeps teams from the cloud's metadata service.
+    bool blocks_metadata = true;
   };
   ClusterNetwork network;
 
@@ -174,8 +176,6 @@ struct MasterOptions {
   std::map<std::string, uint16_t> other_logs = {};
 
   bool zk_fast_failover = true;  // See election::CrashWatch.
-  // Whether `mesos deploy` is told to ask for the names of its secrets.
-  bool keyed_secret_names = false;
 };
 
 }  // namespace quorate::master

@@ -35,17 +35,22 @@ constexpr std::pair<const char*, const char*> kFlagsByProgram[] = {
     {"marathon",
      "build_cpus build_mem "
      "default_network_name draining_seconds enable_features "
-     "gpu_scheduling_behavior http_allowed_origins literal_deployments "
-     "replace_on_suspicion "
-     "shared_paths strict_deployments yield_http_port zk_max_versions"},
+     "gpu_scheduling_behavior http_allowed_origins replace_on_suspicion "
+     "shared_paths yield_http_port zk_max_versions"},
     {"master",
      "agent_removal_rate_limit agent_unreachable_rate_limit "
      "block_cloud_metadata cluster "
      "cluster_network_encryption domain http_allowed_origins "
-     "keyed_secret_names "
      "max_completed_frameworks max_completed_tasks_per_framework "
      "proxy_to_leader publish_per_framework_metrics"},
 };
+
+// These are always true. They can be stored, since release 3.5 reads them.
+bool IsAlwaysTrue(const std::string& name) {
+  return name == "marathon.literal_deployments" ||
+         name == "marathon.strict_deployments" ||
+         name == "master.keyed_secret_names";
+}
 
 // Beyond these bounds a program starts well, and does its harm only later.
 constexpr struct {
@@ -120,7 +125,8 @@ const std::vector<std::string>& SettingNames() {
 }
 
 absl::Status CheckName(const std::string& name, bool for_one_host) {
-  if (!std::ranges::binary_search(SettingNames(), name)) {
+  if (!std::ranges::binary_search(SettingNames(), name) &&
+      !IsAlwaysTrue(name)) {
     const std::string shown = flags::Printable(name.substr(0, kMaxLabelBytes));
     return absl::InvalidArgumentError(absl::StrCat(
         "'", shown, "' is not a setting of the cluster; ", AdviceFor(shown)));
@@ -140,6 +146,10 @@ absl::Status CheckValue(const std::string& name, const std::string& value) {
         name, " needs a value on one line of at most ", kMaxValueBytes,
         " bytes, without file:// or blanks around it; 'mesos settings unset' "
         "removes a value"));
+  }
+  if (IsAlwaysTrue(name) && value != "true") {
+    return absl::InvalidArgumentError(
+        name + " is always true; 'mesos settings unset' removes the setting");
   }
   for (const auto& [bounded, least, most] : kBounded) {
     if (name == bounded && !IsBetween<uint64_t>(value, least, most) &&

@@ -121,24 +121,3 @@ class TarballTest(unittest.TestCase):
         self.assertIn("install.sh --uninstall", refused.stderr)
         self.run_script("--uninstall")
         self.assertEqual(preinst().returncode, 0)
-
-
-class PackageUpgradeTest(unittest.TestCase):
-    def timeout_after_upgrade(self, files):
-        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name, text in {"mesos-agent/ip": "", **files}.items():
-            (root / "etc" / name).parent.mkdir(parents=True, exist_ok=True)
-            (root / "etc" / name).write_text(text)
-        subprocess.run(["sh", "prod/deb/debian/quorate.preinst", "upgrade"],
-                       env={"DPKG_ROOT": str(root)}, check=True)
-        setting = root / "etc/mesos-agent/recovery_timeout"
-        return setting.read_text() if setting.exists() else None
-
-    def test_a_joined_host_gets_the_recovery_timeout_unless_it_has_one(self):
-        joined = {"mesos-security/host/identity.json": "{}"}
-        self.assertIsNone(self.timeout_after_upgrade({}))
-        self.assertEqual(self.timeout_after_upgrade(joined), "52weeks\n")
-        self.assertEqual(self.timeout_after_upgrade(
-            {**joined, "mesos-agent/recovery_timeout": "1hrs"}), "1hrs")
-        self.assertIsNone(self.timeout_after_upgrade(
-            {**joined, "default/mesos": "MESOS_RECOVERY_TIMEOUT=1hrs"}))

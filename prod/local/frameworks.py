@@ -54,9 +54,8 @@ class Framework(processes.Process):  # type: ignore[misc]  # untyped base
             return []
         usage = subprocess.run([programs / self.name, "--help"], check=True,
                                stdout=subprocess.PIPE).stdout
-        return ["--" + name
-                for name in ("replace_on_suspicion", "strict_deployments")
-                if name.encode() in usage]
+        return (["--replace_on_suspicion"]
+                if b"replace_on_suspicion" in usage else [])
 
     def _role(self) -> str:
         """Whose security settings it takes."""

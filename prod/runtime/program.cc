@@ -93,24 +93,12 @@ void AddClusterValues(const settings::Program& program, const std::string& path,
       sources.cluster[name.substr(name.find('.') + 1)] = value;
   }
   sources.presets = {"enable_features=secrets"};  // Version 3.1 wrote this.
-  for (const auto& written : {hosts::PolicyFlags(program.name, ""),
-                              hosts::SecurityFlags(program.name)}) {
+  for (const auto& written :
+       {hosts::PolicyFlags(program.name, ""), hosts::FormerFlags(program.name),
+        hosts::SecurityFlags(program.name)}) {
     for (const std::string& flag : written)
       sources.presets.push_back(flag.substr(2) +
                                 (flag.find('=') == flag.npos ? "=true" : ""));
-  }
-}
-
-// Only a host of `mesos init` or `join` has a list of the masters beside the
-// file of `mesos settings`.
-void AddJoinedDefaults(const settings::Program& program,
-                       const std::filesystem::path& settings_file,
-                       flags::Sources& sources) {
-  if (access((settings_file.parent_path() / "masters").c_str(), F_OK) != 0)
-    return;
-  for (const std::string& flag : hosts::TimerFlags(program.name)) {
-    const size_t equals = flag.find('=');
-    sources.defaults[flag.substr(2, equals - 2)] = flag.substr(equals + 1);
   }
 }
 
@@ -171,7 +159,6 @@ void LoadFlags(int argc, char** argv, flags::FlagSet* flags) {
   if (daemon != nullptr) {
     const std::string& file = environment.at(settings::kFileVariable);
     AddClusterValues(*daemon, file, sources);
-    AddJoinedDefaults(*daemon, file, sources);
   }
   absl::Status status = flags->Load(sources);
   if (!status.ok()) FailUsage(program, status.message());

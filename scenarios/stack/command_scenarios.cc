@@ -300,10 +300,9 @@ struct TwoReleases : CommandSite {
   }
 
   // Both return the number of containers that start, or -1 for an error.
-  int Today(const std::string& edit, const std::string& mode = "") {
-    const std::string keys =
-        absl::StrCat("environment: [EDIT=", edit,
-                     "], volumes: ['./init.sql:/init.sql", mode, "']");
+  int Today(const std::string& edit) {
+    const std::string keys = absl::StrCat(
+        "environment: [EDIT=", edit, "], volumes: ['./init.sql:/init.sql']");
     starts = 0;
     const sim::stack::Exit exit = kiosk.Deploy(
         kiosk.Service("seed", "true", keys) +
@@ -314,11 +313,10 @@ struct TwoReleases : CommandSite {
                 "command: /bin/sh -c true}], "
                 "depends_on: {seed: {condition: "
                 "service_completed_successfully}}"));
-    output = exit.output;
     return exit.status.ok() ? starts : -1;
   }
   // Sends the deployed services as the command of 3.2 does, after `edits`.
-  int As32(Edits edits = {}, const char* agent = "mesos") {
+  int As32(Edits edits = {}) {
     edits.insert(edits.end(), {{R"("RW")", R"("RO")"},
                                {R"(,{"key":"interactive","value":"true"})", ""},
                                {R"({"key":"interactive","value":"true"},)", ""},
@@ -332,7 +330,7 @@ struct TwoReleases : CommandSite {
     answer = stack.mesos
                  .Marathon({.method = "PUT",
                             .target = "/v2/quorate/projects/kiosk",
-                            .headers = {{"User-Agent", agent}},
+                            .headers = {{"User-Agent", "mesos"}},
                             .body = R"({"services":)" +
                                     absl::StrReplaceAll(apps, edits) + "}"})
                  .status();
@@ -348,36 +346,8 @@ struct TwoReleases : CommandSite {
   }
 
   int starts = 0;
-  std::string output;
   absl::Status answer;
 };
-
-SCENARIO(Commands, AnotherReleaseReplacesNoUnchangedService) {
-  TwoReleases s(world);
-  REQUIRE_NOW(s.Today("edit1") == 3);
-  EXPECT_NOW(s.As32() == 0);
-  EXPECT_NOW(s.Today("edit1") == 0);
-  REQUIRE_NOW(s.As32({{"edit1", "edit2"}}) == 3);
-  EXPECT_NOW(s.Today("edit2") == 0);
-  EXPECT_NOW(absl::StrContains(s.output, "as release 3.2 set them"));
-  s.RestartMarathon();
-  EXPECT_NOW(s.Today("edit2") == 0);
-  EXPECT_NOW(s.Today("edit3") == 3);
-  EXPECT_NOW(s.kiosk.Says("show kiosk/db --json", "interactive"));
-  REQUIRE_NOW(s.Does("rollback kiosk"));
-  EXPECT_NOW(s.Today("edit2") == 0);
-}
-
-SCENARIO(Commands, AnEditOfWhatReleasesTranslateDifferentlyIsDeployed) {
-  TwoReleases s(world);
-  REQUIRE_NOW(s.Today("edit1") == 3);
-  REQUIRE_NOW(s.As32({{"edit1", "edit2"}}) == 3);
-  REQUIRE_NOW(s.Today("edit2", ":ro") == 0);
-  s.RestartMarathon();
-  EXPECT_NOW(s.Today("edit2") == 3);
-  EXPECT_NOW(s.Today("edit2", ":ro") == 3);
-  EXPECT_NOW(s.As32({}, "curl") == 2);  // Only db has stdin_open.
-}
 
 SCENARIO(Commands, ARollbackToAnEqualVersionMovesTheHistory) {
   CommandSite s(world, 1);
@@ -390,12 +360,8 @@ SCENARIO(Commands, ARollbackToAnEqualVersionMovesTheHistory) {
   EXPECT_NOW(s.kiosk.Says("rollback kiosk", "no earlier"));
 }
 
-SCENARIO(Commands, ALiteralDeploymentAppliesTheFirstEditAfterAnotherRelease) {
+SCENARIO(Commands, TheFirstEditAfterAnotherReleaseIsApplied) {
   TwoReleases s(world);
-  const_cast<marathon::EngineOptions&>(
-      marathon::EngineOf(*s.stack.product.marathon.AwaitLeader().leader())
-          .options())
-      .literal_deployments = true;
   REQUIRE_NOW(s.Today("edit1") == 3);
   EXPECT_NOW(s.As32() == 3);  // The user may have added ":ro".
   EXPECT_NOW(s.Today("edit1") == 3);

@@ -58,10 +58,6 @@ SCENARIO(Plan, DataThatStaysBehindIsNamed) {
 
 SCENARIO(Plan, SideEffectsAreNamed) {
   Stall s(world);
-  s.Expect(s.Run("ports: ['123:123/udp', '8001:80'], labels: "
-                 "[HAPROXY_0_VHOST=a.example.com]",
-                 {80}, " --dry-run"),
-           true, "exposure: /stall/web: It takes UDP port 123");
   s.Expect(s.Run("expose: [80], labels: [HAPROXY_0_VHOST=a.example.com, "
                  "HAPROXY_0_ACME=true]",
                  {80}, " --dry-run"),

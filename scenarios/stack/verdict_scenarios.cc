@@ -52,47 +52,29 @@ SCENARIO(Readiness, ClosedPortFailsTheUpgrade) {
             "one closed port of two is enough");
 }
 
-SCENARIO(Readiness, AReplicaMayListenAfterItsPredecessorUnlessStrict) {
+SCENARIO(Readiness, AReplicaThatNeedsItsPredecessorsLockIsToldToStopFirst) {
   Stall s(world);
-  const auto keys = [](int release, int port = 80) {
+  const auto keys = [](int release) {
     return absl::StrCat(
-        "healthcheck: {test: 'true', interval: 1s}, ports: ['8094:", port,
-        "'], "
-        "labels: [QUORATE_DEPLOY_DEADLINE_SECONDS=40], environment: [A=",
+        "healthcheck: {test: 'true', interval: 1s}, ports: ['8094:80'], "
+        "environment: [A=",
         release, "]");
   };
-  const auto& history = s.stack.instances.history();
-  const auto expect_protection = [&](const StallInstance& old, int release) {
-    s.Expect(s.Run(keys(release), {}), false, "the rollback succeeded");
-    s.Require(!old.ended, "a dead port stops no old instance");
-  };
   s.Expect(s.Run(keys(1), {80}), true, "succeeded");
-  expect_protection(history.back(), 2);
+  const StallInstance& first = s.stack.instances.history().back();
+  const sim::stack::Exit failed = s.Run(keys(2), {});
+  s.Expect(failed, false, "the rollback succeeded");
+  s.Expect(failed, false, "set update_config.order to stop-first");
+  s.Require(!first.ended, "a closed port stops no old instance");
   world.RunFor(30s);
 
-  const_cast<marathon::EngineOptions&>(
-      marathon::EngineOf(*s.stack.product.marathon.AwaitLeader().leader())
-          .options())
-      .strict_deployments = false;
-  const StallInstance& first = *s.stack.instances.Running("/stall/web").at(0);
-  s.Expect(s.Run(keys(2, 8000), {80}), false, "the rollback succeeded");
-  s.Require(!first.ended, "a mistyped port stops no old instance");
-  s.Require(s.stack.mesos.Run("down /stall").status.ok(), "it is removed");
-  s.Expect(s.Run(keys(1, 81), {81}), true, "succeeded");
-  world.RunFor(30s);
-  // The successor gets the lock, but release 5 never listens.
-  s.stack.instances.on_ended = [&](const auto&) {
-    if (!history.back().ended && history.back().Variable("A") != "5")
-      Stall::Sockets(history.back()).listening = {80};
+  s.stack.instances.on_started = [&](const StallInstance& instance) {
+    Stall::Sockets(instance).listening.assign(first.ended ? 1 : 0, 80);
   };
-  s.Expect(s.Run(keys(3), {}), true, "succeeded");
-  s.Expect(s.Run(keys(4), {}), true, "succeeded");
-  s.Expect(s.Run(keys(5), {}), false, "the rollback succeeded");
-  s.stack.instances.on_ended = [](const auto&) {};
-  world.RunFor(2min);
-
-  s.Expect(s.Run(keys(6), {80}), true, "succeeded");
-  expect_protection(history.back(), 7);
+  s.stack.mesos.files["/stall/compose.yaml"] =
+      absl::StrCat("services:\n  web: {image: registry.test/a:1, ", keys(2),
+                   ", deploy: {update_config: {order: stop-first}}}\n");
+  s.Expect(s.stack.mesos.Run("deploy /stall"), true, "succeeded");
 }
 
 SCENARIO(Readiness, ConversionOfDataIsNotInterrupted) {

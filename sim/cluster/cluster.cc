@@ -22,6 +22,8 @@ constexpr io::Duration kLongestRegistryWait = std::chrono::seconds(90);
 // An agent that is paused while it recovers must not take that for the end of
 // its executors.
 constexpr io::Duration kExecutorPatience = std::chrono::minutes(1);
+// Short enough for a run to reach it.
+constexpr io::Duration kRecoveryTimeout = std::chrono::minutes(15);
 // With half of the disk free, sandboxes are removed within half a minute.
 constexpr io::Duration kSandboxDelay = std::chrono::minutes(1);
 constexpr io::Duration kDiskWatchInterval = std::chrono::seconds(10);
@@ -201,6 +203,7 @@ void Cluster::AddAgents() {
     flags.resources = kAgentResources;
     flags.v0.enabled = options_.framework.v0.executor;
     flags.executor_reregistration_timeout = kExecutorPatience;
+    flags.recovery_timeout = kRecoveryTimeout;
     flags.gc_delay = kSandboxDelay;
     flags.disk_watch_interval = kDiskWatchInterval;
     flags.update_observer = checks_.update_delivery().Observe(name);

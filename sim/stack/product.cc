@@ -58,10 +58,6 @@ struct Settings {
   std::string isolation;
   std::string reconfiguration_policy;
   std::string cluster_network;
-  flags::Duration recovery_timeout = agent::AgentOptions().recovery_timeout;
-  flags::Duration max_agent_age =
-      master::MasterOptions().registry_max_agent_age;
-  int64_t failover_seconds = std::chrono::weeks(1) / std::chrono::seconds(1);
 };
 
 // A flag that is new in `mesos init` stops the swarm until it is listed here.
@@ -80,9 +76,6 @@ Settings SettingsOf(const std::string& program, const Plan& plan) {
   known.Add(&settings.gpu_scheduling, "gpu_scheduling_behavior", "");
   known.Add(&settings.isolation, "isolation", "");
   known.Add(&settings.reconfiguration_policy, "reconfiguration_policy", "");
-  known.Add(&settings.recovery_timeout, "recovery_timeout", "");
-  known.Add(&settings.max_agent_age, "registry_max_agent_age", "");
-  known.Add(&settings.failover_seconds, "failover_timeout", "");
   known.Add(&settings.cluster_network, "cluster_network", "");
 
   const std::string network = cli::ChooseClusterNetwork({}, "").value();
@@ -117,10 +110,7 @@ void ConfigureFramework(framework_host::FrameworkHostOptions& flags) {
 
 void ConfigureMaster(const Settings& settings, master::MasterOptions& flags) {
   const auto security = SecurityOf("", settings.security);
-  flags.registry_max_agent_age = settings.max_agent_age;
   flags.network.range = settings.cluster_network;
-  flags.network.blocks_metadata = true;
-  flags.keyed_secret_names = true;
   security->secrets_key = auth::Source{std::string(64, '1')};
   security->acls = auth::Source{auth::ClusterAcls()};
   security->rights = auth::Source{RightsText()};
@@ -134,7 +124,6 @@ void ConfigureAgent(const Settings& settings, agent::AgentOptions& flags) {
   security->acls = auth::Source{auth::ClusterAcls()};
   security->token_key = "a key for the executors' tokens";
   flags.security = security;
-  flags.recovery_timeout = settings.recovery_timeout;
   flags.additive_reconfiguration =
       settings.reconfiguration_policy == "additive";
   agent::IsolationOptions& isolation = flags.isolation;
@@ -145,6 +134,7 @@ void ConfigureAgent(const Settings& settings, agent::AgentOptions& flags) {
   const agent::AgentOptions defaults;
   flags.executor_reregistration_timeout =
       defaults.executor_reregistration_timeout;
+  flags.recovery_timeout = defaults.recovery_timeout;
   flags.gc_delay = defaults.gc_delay;
   flags.disk_watch_interval = defaults.disk_watch_interval;
 }
@@ -164,19 +154,8 @@ marathon::MarathonOptions MarathonOptionsOf(const Plan& plan,
     options.engine.port_beside_balancers = 8080;
   if (plan.at("steps-expiry") != 0)
     options.engine.volume_retention = kShortRetention;
-  options.engine.failover_timeout =
-      std::chrono::seconds(settings.failover_seconds);
   options.engine.principal = "marathon";
-  options.engine.strict_deployments = true;
-  options.engine.literal_deployments = plan.at("steps") != 0;
   options.engine.replace_on_suspicion = settings.replace_on_suspicion;
-  return options;
-}
-
-chronos::ChronosOptions ChronosOptionsOf(const Plan& plan) {
-  chronos::ChronosOptions options;
-  options.mesos.failover_timeout =
-      std::chrono::seconds(SettingsOf("chronos", plan).failover_seconds);
   return options;
 }
 
@@ -303,7 +282,7 @@ Product::Product(World& world, const Plan& plan)
                .instances = ServersOf(plan),
                .port = 4400,
                .configure = ConfigureFramework},
-              chronos::NewFactory(ChronosOptionsOf(plan))),
+              chronos::NewFactory(chronos::ChronosOptions())),
       balancers(AddBridges<HaproxyNode>(*this, plan, "haproxy")),
       name_servers(AddBridges<DnsNode>(*this, plan, "dns")),
       nodes(AllNodesOf(cluster)),

@@ -106,8 +106,6 @@ void SettleWorkloads(io::WallTime now, marathon::State& state,
                                .completed_config = workload.completed_config,
                                .created_at = workload.created_at,
                                .completed_at = workload.completed_at};
-    settled.service_record.listens_beside_predecessor =
-        workload.service_record.listens_beside_predecessor;
     settled.service_record.was_reachable =
         workload.service_record.was_reachable;
     stored[StrCat(keys::kWorkload, id)] = EncodeWorkload(settled, spec.get());

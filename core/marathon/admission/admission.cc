@@ -191,11 +191,9 @@ constexpr AdmissionCheck kAnnouncements[] = {
     {AnnounceFilesOnClosedHosts, "files-on-closed-host"},
     // It takes a port from the hosts, may collide with the cluster's, or serves
     // a site without TLS at first.
-    {AnnounceTakenUdpPorts, "hides-udp-port"},
     {AnnounceKeptPorts, "cluster-ports"},
     {AnnouncePlainText, "plain-text"},
     // It stays as another release has translated it.
-    {WarnOfKeptTranslations, "kept-translation"},
 };
 
 void RunChecks(std::span<const AdmissionCheck> checks, Review& review) {

@@ -51,12 +51,10 @@ void CheckDeploymentShare(Review& review);
 
 // side_effects.cc
 void AnnounceFilesOnClosedHosts(Review& review);
-void AnnounceTakenUdpPorts(Review& review);
 void AnnouncePlainText(Review& review);
 
 // translations.cc
 void CheckFeaturesOfClient(Review& review);
-void WarnOfKeptTranslations(Review& review);
 
 }  // namespace quorate::marathon
 

@@ -22,8 +22,6 @@ struct ProjectIntent {
   std::set<std::string> orphans;
   // The ids of the deployed services whose profiles are not selected.
   std::set<std::string> other_profiles;
-  // The unchanged services that stay in another translation, with its name.
-  std::map<std::string, std::string> kept_translations;
   // The files come from a followed repository, so nobody reads a warning.
   bool is_commit = false;
 };

@@ -12,7 +12,6 @@
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/service_policies.h"
-#include "core/rights/bounds.h"
 
 namespace quorate::marathon {
 namespace {
@@ -65,23 +64,6 @@ void AnnounceFilesOnClosedHosts(Review& review) {
                                    agents.NameOf(agent_id),
                                    ", which is drained or does not answer"));
       break;
-    }
-  }
-}
-
-// A host's own programs, such as its name server, have well-known ports.
-void AnnounceTakenUdpPorts(Review& review) {
-  for (const auto& [before, after] : review.defined) {
-    for (const auto& [port, target] : PublishedUdpPortsOf(*after)) {
-      if (port >= rights::kFirstFreePort ||
-          (before && PublishedUdpPortsOf(*before).contains(port)))
-        continue;
-      review.Announce(
-          Consequence::Kind::kExposure, after->id,
-          absl::StrCat(
-              "It takes UDP port ", port,
-              " on every host, from any program that listens there, unless the "
-              "setting agent.spare_host_udp_ports is true"));
     }
   }
 }

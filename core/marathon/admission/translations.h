@@ -1,9 +1,5 @@
-// Releases translate some keys of a Compose file differently. An unchanged
-// service keeps the containers that it has, whichever release sends it, and
-// gets the sender's translation at its next change.
-//
-// A release that changes the containers of an unchanged file must give its
-// translation a new name, and describe the difference in translations.cc.
+// Records which translation of a Compose file has made the containers of a
+// service, and refuses a command that would ignore some of its keys.
 
 #ifndef QUORATE_CORE_MARATHON_ADMISSION_TRANSLATIONS_H_
 #define QUORATE_CORE_MARATHON_ADMISSION_TRANSLATIONS_H_
@@ -23,9 +19,6 @@ struct SentService {
   ServiceOrigin origin;      // That of `deployed`.
   std::string sources = {};  // As in ServiceOrigin.
 
-  // `spec` without the differences from `deployed` that their translations
-  // explain. No value if there are none.
-  std::optional<RunSpec> InDeployedTranslation() const;
   // What to record once `change` has been accepted.
   ServiceOrigin OriginAfter(const Change& change) const;
 };

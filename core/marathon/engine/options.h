@@ -1,4 +1,4 @@
-// The flags that affect scheduling. Names and defaults are Marathon's.
+// The flags that affect scheduling. Their names are Marathon's.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_OPTIONS_H_
 #define QUORATE_CORE_MARATHON_ENGINE_OPTIONS_H_
@@ -26,7 +26,7 @@ struct EngineOptions {
   std::string principal;
   std::string hostname;
   std::string webui_url;
-  io::Duration failover_timeout = std::chrono::hours(7 * 24);
+  io::Duration failover_timeout = std::chrono::weeks(520);
   bool checkpoint = true;
   bool gpu_resources = false;
 
@@ -81,11 +81,6 @@ struct EngineOptions {
   int build_mem = 2048;  // In MiB.
   // Whether a project may take `port_beside_balancers` by moving Marathon.
   bool yields_port = false;
-  // Whether a single replica must listen beside its predecessor, and a commit
-  // needs a submodule whose server is unreachable. Release 3.3 asked neither.
-  bool strict_deployments = false;
-  // See port_rivals.h and admission/translations.h, whose guesses it turns off.
-  bool literal_deployments = false;
 };
 
 }  // namespace quorate::marathon

@@ -52,8 +52,6 @@ struct ProjectRequest {
   std::set<std::string> removed;
   VersionFiles source = {};
   std::vector<SentService> services = {};
-  // These take the place of the definitions that were sent.
-  std::map<std::string, RunSpec> kept = {};
 };
 
 // The commands of 3.2 and 3.3 name none, but only the later one sends files.
@@ -152,42 +150,11 @@ absl::StatusOr<Change> EditProject(const Call& call,
   for (const json::Value& item : call.body["services"].items()) {
     const std::string id = ResolveId(item["id"].AsString(), call.id);
     RunSpec spec = ReadProjectService(admission.Open(item, id), call.id);
-    if (request.kept.contains(id)) spec = request.kept.at(id);
     admission.Admit(spec, id, item);
   }
   ASSIGN_OR_RETURN(Change change, std::move(admission).Finish());
   change.declares_replicas = !context.keep_instances;
   return change;
-}
-
-// A service stays in its deployed translation if that saves its containers and
-// those of all its steps.
-void KeepUnchangedServices(const Call& call, ProjectRequest& request) {
-  if (call.engine.options().literal_deployments) return;
-  for (const SentService& each : request.services) {
-    if (auto kept = each.InDeployedTranslation())
-      request.kept[each.spec.id] = *std::move(kept);
-  }
-  if (request.kept.empty()) return;
-  const absl::StatusOr<Change> trial =
-      EditProject(call, request,
-                  {.catalog = call.catalog(),
-                   .rules = call.rules,
-                   .version = call.engine.NextVersion(),
-                   .keep_instances = call.query.Flag("keepInstances"),
-                   .caller = &call.caller});
-  if (!trial.ok()) return;  // The admission finds the same error.
-  std::set<std::string> changed;
-  for (const auto& [id, entry] : trial->specs) {
-    if (entry.Restarts()) changed.insert(ComposeSourceOf(*entry.after).service);
-  }
-  for (const SentService& each : request.services) {
-    const std::string& id = each.spec.id;
-    if (changed.contains(ComposeSourceOf(each.spec).service))
-      request.kept.erase(id);
-    if (request.kept.contains(id))
-      request.intent.kept_translations[id] = each.origin.translation;
-  }
 }
 
 ServiceOrigins OriginsAfter(const ProjectRequest& request,
@@ -383,7 +350,6 @@ http::Response PutProject(const Call& call) {
       IsFromFollower(call, request.source.commit);
   if (!is_commit.ok()) return ErrorResponse(is_commit.status());
   request.intent.is_commit = *is_commit && !request.source.commit.empty();
-  KeepUnchangedServices(call, request);
   Intent intent = IntentOf(call);
   intent.verify = call.query.Flag("verify", true);
   intent.client_guards_volumes = false;

@@ -194,7 +194,7 @@ void WriteSource(const Call& call, const std::string& id,
   out.PutIfSet("fetchError", record.fetch_error());
   out.PutIfSet("knownHosts", record.known_hosts());
   out.PutIfSet("submodules", record.submodules());
-  out.Put("needsSubmodules", options.strict_deployments);
+  out.Put("needsSubmodules", true);  // For the followers of release 3.5.
   if (const RunSpecPtr app =
           call.catalog().FindSpec(id + wire::kFollowerSuffix)) {
     out.Put("followerVersion", app->last_config_change_at);

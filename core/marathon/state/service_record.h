@@ -65,8 +65,6 @@ struct ServiceRecord {
   std::string failure_text;
   // The configuration that has served most recently comes last.
   std::vector<PortRecord> ports;
-  // Two instances have listened at once, so a new one needs no lock to listen.
-  bool listens_beside_predecessor = false;
   // Some instance has got requests, so an upgrade must find a primary.
   bool was_reachable = false;
   // The evidence that the active definition was not asked for.

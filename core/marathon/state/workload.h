@@ -73,6 +73,14 @@ struct AgentSelection {
   std::set<std::string> unfit;  // A constraint excludes these.
 };
 
+// The uploaded files that one replica has changed, and the agent that has them.
+struct WrittenUploads {
+  std::string agent_id;
+  // Those of the uploads, by their paths.
+  std::map<std::string, std::string> digests;
+  bool operator==(const WrittenUploads&) const = default;
+};
+
 // A workload exists while its id is in the catalog, is locked by a deployment,
 // or has instances. Its definitions belong to engine/deployments, and its
 // instances to engine/instances.
@@ -189,9 +197,6 @@ struct Workload {
 
   // ---- Owned by engine/deployments ----
   std::string image_wait;  // Why an upgrade waits for its image. Not stored.
-  // When a new workload first failed after its deployment had stopped the apps
-  // that may hold its port. Not stored.
-  std::optional<io::WallTime> alone_since;
   // The version that created a Compose service. No value if 3.1 did that.
   std::optional<Version> created_at;
 
@@ -201,6 +206,9 @@ struct Workload {
   // ---- Owned by engine/instances ----
   // When a one-shot app has last succeeded. No value if 3.4 has run it.
   std::optional<io::WallTime> completed_at;
+
+  // ---- Owned by engine/volumes ----
+  std::map<int, WrittenUploads> written_uploads = {};  // By slot.
 };
 
 }  // namespace quorate::marathon

@@ -178,8 +178,6 @@ bool FitsDefinition(const records::Instance& record, const RunSpec& spec) {
 void WriteServiceRecord(const ServiceRecord& service,
                         records::Workload& record) {
   if (service.unproven) record.set_unproven(true);
-  if (service.listens_beside_predecessor)
-    record.set_listens_beside_predecessor(true);
   if (service.was_reachable) record.set_was_reachable(true);
   for (const ServiceCause each : service.waived)
     record.add_waived(static_cast<uint32_t>(each));
@@ -203,7 +201,6 @@ void WriteServiceRecord(const ServiceRecord& service,
 
 ServiceRecord ReadServiceRecord(const records::Workload& record) {
   ServiceRecord service{.unproven = record.unproven()};
-  service.listens_beside_predecessor = record.listens_beside_predecessor();
   service.was_reachable = record.was_reachable();
   for (const uint32_t each : record.waived()) {
     if (each <= static_cast<uint32_t>(ServiceCause::kLast))

@@ -25,7 +25,7 @@ overlay::Settings SettingsOf(const MasterOptions::ClusterNetwork& options) {
   settings.set_range(options.range);
   settings.set_port(options.port);
   settings.set_mtu(options.mtu);
-  settings.set_encrypted(options.encrypted);
+  settings.set_encrypted(options.encrypted.value_or(false));
   return settings;
 }
 
@@ -347,12 +347,8 @@ void ClusterNetwork::Send(const std::string& agent_id,
 }
 
 std::string ClusterNetwork::ReportJson() const {
-  const bool has_teams = context_.accounts != nullptr &&
-                         context_.accounts->rules() != nullptr &&
-                         !context_.accounts->rules()->teams.empty();
-  return NetworkJson(
-      context_.cluster, leases_ ? &*leases_ : nullptr, condition_,
-      has_teams && !context_.options.network.blocks_metadata.has_value());
+  return NetworkJson(context_.cluster, leases_ ? &*leases_ : nullptr,
+                     condition_);
 }
 
 }  // namespace quorate::master

@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "core/json/writer.h"
 #include "core/overlay/names.h"
-#include "core/problems/remedies.h"
 
 namespace quorate::master {
 namespace {
@@ -88,21 +87,13 @@ std::vector<std::string> HostsWithoutUdpPorts(
 
 void WriteNetworkWarnings(const Cluster& cluster, const overlay::Leases& leases,
                           const NetworkCondition& condition,
-                          bool warns_of_metadata, json::JsonWriter& out) {
+                          json::JsonWriter& out) {
   const overlay::Table& table = leases.table();
   const auto older = HostsWithoutUdpPorts(cluster, condition);
   out.Key("hosts_without_udp_ports").StartArray();
   for (const std::string& host : older) out.String(host);
   out.EndArray();
   out.Key("warnings").StartArray();
-  if (warns_of_metadata) {
-    out.String(absl::StrCat(
-        "warning: on a cloud server, the teams' containers can read the host's "
-        "cloud credentials; prevent that with ",
-        problems::Advice(problems::Remedy::kChangeSetting,
-                         "master.block_cloud_metadata", "true"),
-        ", or set it to false to allow it"));
-  }
   if (std::ranges::any_of(table.WithPrefix(overlay::kServicePrefix),
                           [](const overlay::Entry* each) {
                             return each->service().udp_ports_size() > 0;
@@ -130,14 +121,13 @@ void WriteNetworkWarnings(const Cluster& cluster, const overlay::Leases& leases,
 }  // namespace
 
 std::string NetworkJson(const Cluster& cluster, const overlay::Leases* leases,
-                        const NetworkCondition& condition,
-                        bool warns_of_metadata) {
+                        const NetworkCondition& condition) {
   std::string text;
   json::JsonWriter out(&text);
   out.StartObject();
   if (leases != nullptr) {
     WriteLeases(*leases, out);
-    WriteNetworkWarnings(cluster, *leases, condition, warns_of_metadata, out);
+    WriteNetworkWarnings(cluster, *leases, condition, out);
   }
   out.Key("problems").StartArray();
   if (!condition.settings.ok()) out.String(condition.settings.message());

@@ -29,11 +29,9 @@ inline std::string AgentIdOf(const std::string& host_key) {
   return host_key.substr(host_key.find(' ') + 1);
 }
 
-// `leases` is null if the network is off. `warns_of_metadata` says that there
-// are teams, and that nobody has set --block_cloud_metadata.
+// `leases` is null if the network is off.
 std::string NetworkJson(const Cluster& cluster, const overlay::Leases* leases,
-                        const NetworkCondition& condition,
-                        bool warns_of_metadata = false);
+                        const NetworkCondition& condition);
 
 }  // namespace quorate::master
 

@@ -586,7 +586,7 @@ void SecretRoutes::List(const Request& request, Responder responder) {
     writer.EndObject();
   }
   writer.EndArray();
-  if (context_.options.keyed_secret_names) writer.Key("keyed_names").Bool(true);
+  writer.Key("keyed_names").Bool(true);
   writer.EndObject();
   responder.Send(Response::Json(std::move(body)));
 }

@@ -41,7 +41,7 @@ std::optional<mesos::v1::TaskInfo> MarkedIfConfined(
     confines |= team.bounds.Has(rights::Privilege::kContainers);
     closes_metadata |= !team.bounds.Has(rights::Privilege::kCloudMetadata);
   }
-  closes_metadata &= context.options.network.blocks_metadata.value_or(false);
+  closes_metadata &= context.options.network.blocks_metadata;
   if (!confines && !closes_metadata) return std::nullopt;
   mesos::v1::TaskInfo marked = task;
   const mesos::v1::ContainerInfo& container = task.container();

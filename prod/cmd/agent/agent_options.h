@@ -30,7 +30,7 @@ struct AgentFlags {
   flags::Duration executor_registration_timeout = std::chrono::minutes(1);
   flags::Duration executor_reregistration_timeout = std::chrono::seconds(2);
   flags::Duration executor_shutdown_grace_period = std::chrono::seconds(5);
-  flags::Duration recovery_timeout = std::chrono::minutes(15);
+  flags::Duration recovery_timeout = agent::AgentOptions().recovery_timeout;
   flags::Duration gc_delay = std::chrono::hours(24 * 7);
   double gc_disk_headroom = 0.1;
   flags::Duration disk_watch_interval = std::chrono::minutes(1);

@@ -291,8 +291,7 @@ void ProvisioningFlags::AddRuntimeFlags(flags::FlagSet* flags) {
 void ProvisioningFlags::AddNetworkFlags(flags::FlagSet* flags) {
   flags->Add(&spare_host_udp_ports_, "spare_host_udp_ports",
              "Whether a program of this host keeps a UDP port that a service "
-             "publishes. Otherwise the service gets that traffic. 'mesos init' "
-             "sets it.");
+             "publishes. Otherwise the service gets that traffic.");
   flags
       ->Add(
           &cni_config_dir_, "network_cni_config_dir",

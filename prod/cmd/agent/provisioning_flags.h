@@ -56,7 +56,7 @@ class ProvisioningFlags {
   std::optional<std::string> default_container_dns_;
   std::string cni_plugins_dir_ = "/usr/lib/cni:/opt/cni/bin:/usr/libexec/cni";
   std::string ca_file_;
-  bool spare_host_udp_ports_ = false;
+  bool spare_host_udp_ports_ = true;
 };
 
 }  // namespace quorate::options

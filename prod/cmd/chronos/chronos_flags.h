@@ -1,6 +1,7 @@
 #ifndef QUORATE_PROD_CMD_CHRONOS_CHRONOS_FLAGS_H_
 #define QUORATE_PROD_CMD_CHRONOS_CHRONOS_FLAGS_H_
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -28,7 +29,8 @@ class ChronosFlags {
   std::optional<uint32_t> task_epsilon_seconds_;
   uint32_t failure_retry_ms_ = 60000;
   uint32_t unreachable_timeout_seconds_ = 600;
-  uint32_t failover_timeout_seconds_ = 604800;
+  uint32_t failover_timeout_seconds_ = static_cast<uint32_t>(
+      options_.mesos.failover_timeout / std::chrono::seconds(1));
   uint32_t reconciliation_interval_seconds_ = 600;
   uint32_t decline_offer_duration_ms_ = 5000;
   std::optional<std::string> notification_url_;

@@ -97,6 +97,11 @@ void AddUnsupported(flags::FlagSet* flags) {
        .reason = no_need,
        .is_boolean = true,
        .harmless = {"true", ""}});
+  add({"literal_deployments", "strict_deployments"},
+      {.action = Unsupported::kWarn,
+       .reason = "deployments are always literal and strict",
+       .is_boolean = true,
+       .harmless = {"true"}});
 }
 
 }  // namespace
@@ -154,10 +159,6 @@ void MarathonFlags::AddDefinitionFlags(flags::FlagSet* flags) {
              "Whether an administrator's deployment of a project that "
              "publishes port 8080 first moves Marathon to 5080. 'mesos init' "
              "sets it.");
-  flags->Add(&options_.engine.strict_deployments, "strict_deployments",
-             "Whether a Compose service's single replica always needs open "
-             "ports to take over, and a followed commit always fails if a "
-             "submodule's server is unreachable. 'mesos init' sets it.");
   flags
       ->Add(
           &shared_paths_, "shared_paths",
@@ -204,10 +205,6 @@ void MarathonFlags::AddDefinitionFlags(flags::FlagSet* flags) {
 }
 
 void MarathonFlags::AddLaunchFlags(flags::FlagSet* flags) {
-  flags->Add(&options_.engine.literal_deployments, "literal_deployments",
-             "Whether a deployment guesses nothing: it stops no app to see if "
-             "that holds a new app's port, and applies every difference of a "
-             "file that another release has translated. 'mesos init' sets it.");
   flags
       ->Add(&default_accepted_resource_roles_,
             "default_accepted_resource_roles",

@@ -3,6 +3,7 @@
 #ifndef QUORATE_PROD_CMD_MARATHON_MARATHON_FLAGS_H_
 #define QUORATE_PROD_CMD_MARATHON_MARATHON_FLAGS_H_
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -38,7 +39,8 @@ class MarathonFlags {
   std::optional<size_t> max_running_deployments_;
 
   // Marathon's durations are plain numbers, mostly of milliseconds.
-  int64_t failover_timeout_seconds_ = 604'800;
+  int64_t failover_timeout_seconds_ =
+      options_.engine.failover_timeout / std::chrono::seconds(1);
   int64_t draining_seconds_ = 300;
   int64_t volume_retention_seconds_ = 604'800;
   int64_t decline_offer_duration_ms_ = 120'000;

@@ -137,8 +137,7 @@ void AddNetworkFlags(master::MasterOptions::ClusterNetwork* network,
              "Whether WireGuard encrypts the cluster network between hosts.");
   flags->Add(&network->blocks_metadata, "block_cloud_metadata",
              "Whether a team's containers need the privilege cloud_metadata to "
-             "reach the cloud's metadata service. It needs --cluster_network. "
-             "Without this flag they reach it, and 'mesos status' warns.");
+             "reach the cloud's metadata service. It needs --cluster_network.");
   flags
       ->Add(&network->port, "cluster_network_port",
             "UDP port of the cluster network on each agent. With encryption, "
@@ -357,10 +356,11 @@ void MasterFlags::AddLimitsTo(flags::FlagSet* flags) {
             "How often old unreachable and gone agents are pruned from the "
             "registry.")
       .Check(CheckPositive);
-  flags->Add(&keyed_secret_names, "keyed_secret_names",
-             "Whether the hashes in the names of the secrets that 'mesos "
-             "deploy' stores need the key of --secrets_key, so that nobody can "
-             "test guesses against them. 'mesos init' sets it.");
+  flags->AddUnsupported({.name = "keyed_secret_names",
+                         .action = flags::Unsupported::kWarn,
+                         .reason = "the names of secrets are always keyed",
+                         .is_boolean = true,
+                         .harmless = {"true"}});
   flags
       ->Add(&registry_max_agent_age, "registry_max_agent_age",
             "How long the registry remembers an agent that is unreachable or "
@@ -519,7 +519,6 @@ absl::StatusOr<master::MasterOptions> ToMasterOptions(
   }
   options.zk_session_timeout = values.zk_session_timeout;
   options.zk_fast_failover = values.zk_fast_failover;
-  options.keyed_secret_names = values.keyed_secret_names;
   options.proxy_to_leader = values.proxy_to_leader;
   options.relay_without_logins = values.relay_without_logins;
   options.network = values.network;

@@ -23,7 +23,6 @@ struct MasterFlags {
   std::optional<std::string> zk;
   flags::Duration zk_session_timeout = std::chrono::seconds(10);
   bool zk_fast_failover = true;
-  bool keyed_secret_names = false;
   std::optional<int32_t> quorum;
   std::string on_lost_leadership = "exit";
   std::optional<std::string> work_dir;
@@ -43,7 +42,8 @@ struct MasterFlags {
   std::optional<std::string> agent_removal_rate_limit;
   std::optional<std::string> agent_unreachable_rate_limit;
   flags::Duration registry_gc_interval = std::chrono::minutes(15);
-  flags::Duration registry_max_agent_age = std::chrono::hours(24 * 14);
+  flags::Duration registry_max_agent_age =
+      master::MasterOptions().registry_max_agent_age;
   uint64_t registry_max_agent_count = 102400;
   flags::Duration allocation_interval = std::chrono::seconds(1);
   std::optional<flags::Duration> offer_timeout;

@@ -5,6 +5,8 @@ from prod.e2e.configuration.daemons import DaemonTest
 from prod.e2e.harness.harness import RUNFILES
 
 ZK = b"zk://127.0.0.1:2181,127.0.0.2:2181/mesos"
+FRAMEWORK = ("--master=127.0.0.1:1", "--http_address=127.0.0.1",
+             "--hostname=h", "--work_dir=work")
 LOCAL = ("--ip=127.0.0.1", "--hostname=h", "--work_dir=work")
 
 
@@ -44,20 +46,45 @@ class CheckConfigTest(DaemonTest):
         self.assertIn("MESOS_WORK_DIR is ignored", done.stderr)
         self.assertFalse((self.directory / "lib").exists())
 
-    def test_a_joined_host_has_long_timers_unless_it_has_its_own(self):
-        def expect(value, **variables):
-            done = self.check(
-                "mesos-master", *LOCAL, "--registry=in_memory", **variables,
-                QUORATE_SETTINGS=str(self.directory / "keys/settings"))
-            self.assertIn(f"--registry_max_agent_age={value} ", done.stdout)
-            self.assertNotIn("takes precedence", done.stderr)
+    def test_the_defaults_are_the_safe_values(self):
+        master = f"--master={ZK.decode()}"
+        for program, flags, defaults in (
+                ("mesos-master", (*LOCAL, "--registry=in_memory"),
+                 ("registry_max_agent_age=520weeks",
+                  "block_cloud_metadata=true")),
+                ("mesos-agent", (*LOCAL, master),
+                 ("recovery_timeout=52weeks", "spare_host_udp_ports=true")),
+                ("marathon", FRAMEWORK, ("failover_timeout=314496000",)),
+                ("chronos", FRAMEWORK, ("failover_timeout=314496000",))):
+            lines = self.check(program, *flags).stdout.splitlines()
+            for default in defaults:
+                self.assertIn(f"--{default}  (default)", lines)
 
-        expect("2weeks")
-        self.write("keys/masters", b"127.0.0.1:5050\n")
-        expect("520weeks")
-        expect("3weeks", MESOS_REGISTRY_MAX_AGENT_AGE="3weeks")
-        self.write("keys/settings", b"master.registry_max_agent_age=4weeks\n")
-        expect("4weeks")
+    def test_a_setting_overrides_a_timer_that_an_earlier_init_wrote(self):
+        self.write("etc/registry_max_agent_age", b"520weeks\n")
+        self.write("keys/settings", b"master.registry_max_agent_age=4weeks\n"
+                   b"master.block_cloud_metadata=false\n")
+        done = self.check(
+            "mesos-master", *LOCAL, "--registry=in_memory", "--config_dir=etc",
+            QUORATE_SETTINGS=str(self.directory / "keys/settings"))
+        self.assertIn("--registry_max_agent_age=4weeks ", done.stdout)
+        self.assertIn("--block_cloud_metadata=false ", done.stdout)
+
+    def test_the_switches_that_are_always_on_are_accepted(self):
+        settings = str(self.directory / "keys/settings")
+        for program, flags, name in (
+                ("mesos-master", (*LOCAL, "--registry=in_memory"),
+                 "master.keyed_secret_names"),
+                ("marathon", FRAMEWORK, "marathon.strict_deployments"),
+                ("marathon", FRAMEWORK, "marathon.literal_deployments")):
+            flag = name.partition(".")[2]
+            for value in "true", "false":
+                self.write("keys/settings", f"{name}={value}\n".encode())
+                given = f"--{flag}" if value == "true" else f"--no-{flag}"
+                for done in (self.check(program, *flags, given), self.check(
+                        program, *flags, QUORATE_SETTINGS=settings)):
+                    self.assertEqual("always" in done.stderr, value == "false",
+                                     done.stderr)
 
     def test_the_agent_of_the_tutorial_under_its_old_name(self):
         self.write("etc/mesos/zk", ZK.replace(b"//", b"//user:hunter2@"))

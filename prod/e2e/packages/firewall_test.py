@@ -45,8 +45,6 @@ class FirewallTest(unittest.TestCase):
         self.assertIn("ufw allow 80,443/tcp", founded.run(host, "mesos init"))
         await_true("the network is healthy", lambda: time.sleep(1)
                    or not founded.ask(host, 5050, "/network")["problems"])
-        self.assertIn(
-            "52weeks", host.run("cat /etc/mesos-agent/recovery_timeout"))
 
 
 if __name__ == "__main__":

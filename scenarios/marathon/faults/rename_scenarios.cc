@@ -15,17 +15,15 @@ namespace quorate::scenarios {
 namespace {
 
 constexpr char kBinds[] = "test -e port-is-free && sleep 1000000";
-constexpr char kBindsAndCrashes[] = "test -e port-is-free && exit 1";
 
 // One agent with one port, which belongs to the task that found it free.
 struct OwnPortSetup {
-  explicit OwnPortSetup(sim::World& world,
-                        const marathon::MarathonOptions& options = {})
+  explicit OwnPortSetup(sim::World& world)
       : world(world),
         cluster(world, {.agents = 1, .frameworks = 0}),
         group(world, cluster,
               {.name = "Marathon", .store = sim::AnyStore(world)},
-              marathon::NewFactory(options)),
+              marathon::NewFactory({})),
         client(world, cluster.network()) {
     cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
     sim::AgentNode& agent = *cluster.agents().front();
@@ -74,28 +72,8 @@ struct OwnPortSetup {
   sim::ApiClient client;
 };
 
-SCENARIO(MarathonRenames, TheOldAppGivesUpItsPort) {
+SCENARIO(MarathonRenames, TheFailureOnlyNamesTheOldApp) {
   OwnPortSetup s(world);
-  s.Deploy("new", kBinds, /*verify=*/world.seed() % 2 == 0);
-  world.RunFor(world.NewRandom(kScenarioStream)->Between(0s, 6s));
-  if (world.seed() % 3 != 0) s.group.AwaitLeader().Kill();
-  world.RunFor(3min);
-  EXPECT_NOW(s.IsIdle() && s.holder == "/o/new");
-}
-
-SCENARIO(MarathonRenames, TheOldAppReturnsIfItsPortDoesNotHelp) {
-  OwnPortSetup s(world);
-  const bool verify = world.seed() % 2 == 0;
-  s.Deploy("new", kBindsAndCrashes, verify);
-  world.RunFor(verify ? 30s : 10min);
-  EXPECT_NOW(s.IsIdle() == verify && s.holder == "/o/old");
-  EXPECT_NOW(s.binds["/o/new"] > 0 && s.binds["/o/old"] == 2);
-}
-
-SCENARIO(MarathonRenames, ALiteralDeploymentOnlyNamesTheOldApp) {
-  marathon::MarathonOptions options;
-  options.engine.literal_deployments = true;
-  OwnPortSetup s(world, options);
   s.Deploy("new", kBinds, /*verify=*/false);
   world.RunFor(1min);
   EXPECT_NOW(absl::StrContains(

@@ -170,6 +170,7 @@ AgentWorld::AgentWorld(std::unique_ptr<World> own, World* outer)
   options.runtime_dir = "/run";
   options.launcher_dir = "/libexec";
   options.resources = "cpus:4;mem:1024;disk:1024;ports:[31000-32000]";
+  options.recovery_timeout = std::chrono::minutes(15);
   options.boot_id = "boot-1";
   options.flags = {{"work_dir", "/work"}};
   agent_host.containers().Register(

@@ -1,9 +1,6 @@
 #include "core/marathon/engine/deployments/port_rivals.h"
 
-#include <glog/logging.h>
-
 #include <algorithm>
-#include <chrono>
 #include <set>
 #include <string>
 #include <vector>
@@ -14,14 +11,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "core/marathon/engine/deployments/definitions.h"
 #include "core/marathon/engine/deployments/early_stops.h"
 
 namespace quorate::marathon {
 namespace {
-
-// Connections in TIME_WAIT can keep a port from being bound for a minute.
-constexpr io::Duration kPortTrial = std::chrono::seconds(75);
 
 // The words in the commands of `spec`, and its images without their tags.
 std::set<std::string> ProgramWords(const RunSpec& spec) {
@@ -48,8 +41,8 @@ std::set<std::string> ProgramWords(const RunSpec& spec) {
   return words;
 }
 
-// True if half of the words of one program are also in the other. Interrupting
-// an app with data costs more, so its words must all be the same.
+// True if half of the words of one program are also in the other. Removing an
+// app with data costs more, so its words must all be the same.
 bool LooksRenamed(const RunSpec& removed, const RunSpec& added) {
   const std::set<std::string> before = ProgramWords(removed);
   const std::set<std::string> after = ProgramWords(added);
@@ -80,7 +73,7 @@ bool MayBindOwnPort(const RunSpec& spec) {
 }
 
 // The removed definitions that `workload` may have been renamed from, if both
-// may bind a port of their own. A failure must not interrupt unrelated apps.
+// may bind a port of their own.
 std::vector<RunSpecPtr> PortRivalsOf(State& state, const Workload& workload) {
   if (!workload.deploying || !MayBindOwnPort(*workload.active)) return {};
   const Deployment& deployment = state.deployments.at(workload.deployment_id);
@@ -120,7 +113,6 @@ std::string SharedPortText(const RunSpec& removed, const RunSpec& added) {
 
 std::string NamePortRival(Context& context, const Workload& workload,
                           const Instance& crashed) {
-  if (!context.options.literal_deployments) return "";
   for (const RunSpecPtr& spec : PortRivalsOf(context.state, workload)) {
     if (!RunsBeside(context.state.WorkloadFor(spec->id), crashed)) continue;
     return absl::StrCat("; ", spec->id, " runs on that host, and may hold ",
@@ -128,57 +120,6 @@ std::string NamePortRival(Context& context, const Workload& workload,
                         " without declaring it; if so, remove it first");
   }
   return "";
-}
-
-bool BlamePortRivals(Context& context, Workload& workload,
-                     const Instance& crashed) {
-  // A trial that began without the flag goes on.
-  if (context.options.literal_deployments && !workload.alone_since)
-    return false;
-  const std::vector<RunSpecPtr> rivals = PortRivalsOf(context.state, workload);
-  if (rivals.empty()) return false;
-  // That trial was of an earlier definition.
-  if (workload.alone_since < workload.active->version)
-    workload.alone_since.reset();
-  if (workload.alone_since)
-    return crashed.tasks.front().process.restarted_at.value_or(
-               crashed.staged_at) < *workload.alone_since;
-  bool present = false;
-  bool stopped = false;
-  for (const RunSpecPtr& spec : rivals) {
-    Workload& rival = context.state.WorkloadFor(spec->id);
-    const bool is_beside = RunsBeside(rival, crashed);
-    if (is_beside && rival.active) {
-      LOG(INFO) << "deployment " << workload.deployment_id << " stops "
-                << rival.id << " early, since it may hold a port of "
-                << workload.id;
-      Activate(context, rival, nullptr);
-      context.Touch(rival);
-    }
-    present |= is_beside;
-    stopped |= !rival.active;
-  }
-  // This instance may have started before its rival ended.
-  if (stopped && !present)
-    workload.alone_since = std::max<io::WallTime>(context.clock.WallNow(),
-                                                  workload.active->version);
-  return stopped;
-}
-
-void RestartPortRivals(Context& context, const Workload& workload) {
-  if (!workload.alone_since ||
-      (workload.rejection.empty() && !workload.suspended &&
-       context.clock.WallNow() - *workload.alone_since < kPortTrial)) {
-    return;
-  }
-  for (const RunSpecPtr& spec : PortRivalsOf(context.state, workload)) {
-    Workload& rival = context.state.WorkloadFor(spec->id);
-    if (rival.active) continue;
-    LOG(INFO) << "starting " << rival.id << " again, since " << workload.id
-              << " also fails without it";
-    Activate(context, rival, spec);
-    context.Touch(rival);
-  }
 }
 
 }  // namespace quorate::marathon

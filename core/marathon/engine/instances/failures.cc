@@ -247,10 +247,6 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
   const bool delays = ending != Ending::kUnhealthy && ending != Ending::kLost;
   if (IsAwaitedRun(workload, instance)) {
     RecordFailedRun(context, workload, instance, ending);
-  } else if (workload.instances.IsCurrent(instance) &&
-             ending == Ending::kCrashed && task.started_at &&
-             BlamePortRivals(context, workload, instance)) {
-    Delay(context, workload, instance);
   } else if (workload.instances.IsCurrent(instance)) {
     const BackoffStrategy& strategy = workload.active->backoff;
     const bool paused =
@@ -274,7 +270,6 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
       RejectDefinition(context, instance, task,
                        RejectionOf(instance, task, condition, message));
     }
-    RestartPortRivals(context, workload);
   } else if (delays && workload.AwaitsPromotion()) {
     Delay(context, workload, instance);
   }
@@ -295,15 +290,11 @@ void RecordSetback(Context& context, const Instance& instance, Ending ending) {
     workload.last_failure = FailureOfTask(instance, task, condition, message,
                                           context.clock.WallNow());
   context.Save(workload);
-  if (!workload.instances.IsCurrent(instance) ||
-      (ending == Ending::kCrashed &&
-       BlamePortRivals(context, workload, instance)))
-    return;
-  if (FailsVerification(workload, instance, ending) &&
+  if (workload.instances.IsCurrent(instance) &&
+      FailsVerification(workload, instance, ending) &&
       !IsInFirstStart(context.state, workload))
     RejectDefinition(context, instance, task,
                      RejectionOf(instance, task, condition, message));
-  RestartPortRivals(context, workload);
 }
 
 void RecordFailedCheck(Context& context, const Instance& instance) {

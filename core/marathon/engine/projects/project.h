@@ -43,9 +43,6 @@ inline constexpr char kTranslationOf33[] = "3.3";
 struct ServiceOrigin {
   // The one that has made its containers. Empty unless that was `mesos deploy`.
   std::string translation;
-  // Set once the other translation has sent this service as unchanged. It is a
-  // checksum of what that sent in the parts where the two differ.
-  std::optional<uint32_t> other_translation;
   std::optional<bool> built;  // The commands of 3.3 and earlier do not say.
   std::vector<std::string> features;  // See FeaturesOf.
   // "FINGERPRINT@DIGEST" of the last build that the command has reported.

@@ -24,8 +24,6 @@ ServiceOrigin DecodeOrigin(const records::ProjectVersion::Origin& record) {
   ServiceOrigin origin = {
       .translation = record.translation(),
       .features = {record.features().begin(), record.features().end()}};
-  if (record.has_other_translation())
-    origin.other_translation = record.other_translation();
   if (record.has_built()) origin.built = record.built();
   origin.sources = record.sources();
   return origin;
@@ -85,8 +83,6 @@ records::ProjectVersion RecordOfVersion(int64_t number,
     stored.set_id(id);
     stored.set_translation(origin.translation);
     if (!origin.sources.empty()) stored.set_sources(origin.sources);
-    if (origin.other_translation)
-      stored.set_other_translation(*origin.other_translation);
     if (origin.built) stored.set_built(*origin.built);
     stored.mutable_features()->Add(origin.features.begin(),
                                    origin.features.end());

@@ -110,26 +110,13 @@ InstanceObservation::Health HealthStateOf(const Instance& instance,
                                                            : kUnchecked;
 }
 
-SuccessionObservations ObserveSuccession(const Context& context,
-                                         const Workload& workload,
-                                         const PortDemand& demand) {
-  const ServiceRecord& record = workload.service_record;
-  const bool decides = DecidesDeployment(context.state, workload);
-  return {.replaces_instances = ReplacesInstances(context.state, workload),
+SuccessionObservations ObserveSuccession(const State& state,
+                                         const Workload& workload) {
+  return {.replaces_instances = ReplacesInstances(state, workload),
           .has_predecessor = MayHaveServing(workload),
           .is_in_step = workload.deploying,
-          .decides_deployment = decides,
-          .is_unproven = record.unproven,
-          .may_need_lock = !context.options.strict_deployments &&
-                           !record.listens_beside_predecessor &&
-                           workload.Wanted() == 1,
-          // During a rollback, the latest record is that of the failed release.
-          .requires_new_port = std::ranges::none_of(
-              record.ports,
-              [&](const PortRecord& each) {
-                return std::ranges::includes(each.open, demand.required);
-              }),
-          .ports_of_predecessor = LatestPortRecord(workload).open};
+          .decides_deployment = DecidesDeployment(state, workload),
+          .is_unproven = workload.service_record.unproven};
 }
 
 ServiceObservations::Primary ObservePrimary(const Workload& workload) {
@@ -185,23 +172,6 @@ std::optional<Version> ConfigThatWorked(const State& state,
       return config;
   }
   return std::nullopt;
-}
-
-// Whether two instances each have all declared ports that the service opens.
-bool ListenSideBySide(const Workload& workload, const AskedPorts& asked) {
-  PortSet ports = LatestPortRecord(workload).declared;
-  for (const auto& [id, each] : workload.instances.all()) {
-    if (each.open_ports)
-      ports.merge(PortsAmong(*each.open_ports, asked.declared));
-  }
-  const auto listens = [&](const auto& each) {
-    const Instance& instance = each.second;
-    return !instance.decommissioned && instance.open_ports &&
-           ProcessStateOf(instance) != InstanceObservation::kSilent &&
-           std::ranges::includes(*instance.open_ports, ports);
-  };
-  return !ports.empty() &&
-         std::ranges::count_if(workload.instances.all(), listens) > 1;
 }
 
 }  // namespace
@@ -308,7 +278,7 @@ ServiceObservations ServiceWatch::Observe(const Workload& workload,
                                                return each.second.awaits_ports;
                                              }) &&
                          HasDependants(state.catalog, workload.id));
-  service.succession = ObserveSuccession(context_, workload, service.ports);
+  service.succession = ObserveSuccession(state, workload);
   service.may_convert_data = service.has_data && workload.verifying;
   // A short deadline is meant to undo an upgrade soon, and nothing else.
   if (service.deadline < kTimeToSettle && !workload.verifying &&
@@ -515,11 +485,6 @@ void ServiceWatch::Judge(const std::string& id) {
   entry.wake.Cancel();
   AdvanceClocks(entry);
   entry.survey.Update(*workload);
-  if (!workload->service_record.listens_beside_predecessor &&
-      ListenSideBySide(*workload, entry.asked)) {
-    workload->service_record.listens_beside_predecessor = true;
-    context_.Save(*workload);
-  }
   if (!workload->service_record.was_reachable &&
       IsReachable(workload->instances)) {
     workload->service_record.was_reachable = true;

@@ -333,25 +333,6 @@ ServiceVerdict JudgeJob(const JobObservation& job) {
   return Serving();
 }
 
-// Up to 3.3, a passed health check was enough to stop the predecessor, so a
-// service may need its lock to listen. Only stopping it tells that from a dead
-// port, which then still fails the unproven definition.
-bool MayListenOnlyAlone(const ServiceObservations& service,
-                        const InstanceObservation& instance) {
-  const SuccessionObservations& succession = service.succession;
-  // A program that already listens as before will not open a mistyped port.
-  const bool is_mistyped =
-      succession.requires_new_port &&
-      std::ranges::includes(instance.open, succession.ports_of_predecessor);
-  return succession.may_need_lock &&
-         instance.health == InstanceObservation::kPassed &&
-         instance.sockets == InstanceObservation::kListed && !is_mistyped &&
-         !(std::ranges::includes(
-               instance.open,
-               PortsWithout(service.ports.awaited, service.ports.removed)) &&
-           std::ranges::includes(instance.open, service.ports.required));
-}
-
 }  // namespace
 
 ServiceVerdict JudgeProcess(const ServiceObservations& service,
@@ -430,8 +411,6 @@ Succession JudgeSuccession(const ServiceObservations& service,
       !succession.replaces_instances)
     return Succession::kIgnoresPorts;
   if (ports.state == ServiceVerdict::kServing) return Succession::kProceeds;
-  if (succession.has_predecessor && MayListenOnlyAlone(service, instance))
-    return Succession::kIgnoresPorts;
   // Waiting is of no use if it protects neither an instance nor a rollback.
   const bool gives_up =
       ports.HasExpired() && is_current && !succession.decides_deployment &&
@@ -452,10 +431,7 @@ bool HoldsOldInstances(const ServiceObservations& service) {
   const bool awaits_connection =
       !any(kConnected) && (any(kProbing) || any(kCannotConnect));
   return (awaits_election || awaits_connection) &&
-         JudgeService(service).state != ServiceVerdict::kServing &&
-         std::ranges::none_of(service.instances, [&](const auto& each) {
-           return MayListenOnlyAlone(service, each);
-         });
+         JudgeService(service).state != ServiceVerdict::kServing;
 }
 
 absl::string_view CodeOf(ServiceVerdict::State state) {

@@ -103,10 +103,6 @@ struct SuccessionObservations {
   bool is_in_step = false;          // A deployment waits for it.
   bool decides_deployment = false;  // Its failure would end that deployment.
   bool is_unproven = false;
-  // The service has one replica, and two may be unable to listen at once.
-  bool may_need_lock = false;
-  bool requires_new_port = false;  // No earlier configuration had it open.
-  PortSet ports_of_predecessor = {};
 };
 
 struct ServiceObservations {

@@ -202,8 +202,6 @@ TEST(Verdict, Succession) {
       {{}, closed, kWaits},
       {{}, failed, kWaits},
       {{.replaces_instances = false}, closed, kIgnoresPorts},
-      {{.may_need_lock = true}, closed, kIgnoresPorts},
-      {{.may_need_lock = true, .requires_new_port = true}, closed, kWaits},
       {{.is_in_step = true}, failed, kProceeds},
       {{.is_in_step = true, .decides_deployment = true}, failed, kWaits},
       {{.has_predecessor = false}, failed, kProceeds},

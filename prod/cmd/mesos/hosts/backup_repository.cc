@@ -68,7 +68,8 @@ store::State ReadKeys(Session& session, const registry::RegistryState& state) {
   io::Disk& disk = session.environment().disk();
   store::State keys = {{kSharedFilesKey, session.Check(disk.ReadFile(
                                              KeyPath(hosts::kSharedFile)))}};
-  const hosts::Files generated = AllSettings({.role = member->role});
+  hosts::Files generated = AllSettings({.role = member->role});
+  generated.merge(FormerSettings(member->role));
   for (const HostService& service : ServicesOf(member->role)) {
     if (service.settings.empty()) continue;
     for (const std::string& name : session.Check(disk.List(service.settings))) {

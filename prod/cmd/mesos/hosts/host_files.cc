@@ -256,10 +256,10 @@ absl::StatusOr<std::vector<std::string>> DeleteDataOfTrial(hosts::Role role) {
 
 absl::Status RemoveHostFiles(hosts::Role role, const std::string& archive,
                              bool keep_keys) {
-  for (const auto& [path, content] :
-       AllSettings({.role = role, .cluster_network = "any"})) {
+  hosts::Files settings = AllSettings({.role = role, .cluster_network = "any"});
+  settings.merge(FormerSettings(role));
+  for (const auto& [path, content] : settings)
     RETURN_IF_ERROR(RemoveTree(path));
-  }
   for (const HostService& service : ServicesOf(role)) {
     RETURN_IF_ERROR(Archive(service.state, archive));
   }

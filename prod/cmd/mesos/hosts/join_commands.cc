@@ -379,13 +379,6 @@ void InitCluster(Session& session) {
   if (encrypt && network == "none")
     session.FailUsage("--encrypt needs a --cluster_network");
   if (encrypt) flags.settings[settings::kEncryptionName] = "true";
-  if (network != "none") {
-    flags.settings["agent.spare_host_udp_ports"] = "true";
-    flags.settings["master.block_cloud_metadata"] = "true";
-  }
-  flags.settings["master.keyed_secret_names"] = "true";
-  flags.settings["marathon.literal_deployments"] = "true";
-  flags.settings["marathon.strict_deployments"] = "true";
   flags.settings["marathon.yield_http_port"] = "true";
   const UniqueFd lock = session.Check(LockHost());
   const LocalMember member = PrepareFounder(

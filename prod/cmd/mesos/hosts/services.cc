@@ -100,4 +100,11 @@ hosts::Files AllSettings(const HostPlan& plan) {
   return files;
 }
 
+hosts::Files FormerSettings(hosts::Role role) {
+  hosts::Files files;
+  for (const HostService& service : ServicesOf(role))
+    AddFlagFiles(service, hosts::FormerFlags(service.keys), files);
+  return files;
+}
+
 }  // namespace quorate::prod

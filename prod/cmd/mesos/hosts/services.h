@@ -39,6 +39,8 @@ struct HostPlan {
 // The files of flags, by absolute path. Those of LogSettings say how the
 // replicas find their logs, and are also part of AllSettings.
 hosts::Files AllSettings(const HostPlan& plan);
+// The files of hosts::FormerFlags.
+hosts::Files FormerSettings(hosts::Role role);
 hosts::Files LogSettings(const HostPlan& plan);
 
 }  // namespace quorate::prod
