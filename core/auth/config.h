@@ -53,6 +53,9 @@ struct Config {
   bool credential_may_be_token = false;
   // On a master: the teams, whose members get more than the ACLs allow.
   std::optional<Source> rights;
+  // Further public networks ("203.0.113.0/24") that are served without a login;
+  // see perimeter/perimeter.h.
+  std::vector<std::string> trusted_networks = {};
 
   bool authenticates() const {
     return http_readonly || http_readwrite || frameworks || executors || agents;

@@ -12,6 +12,7 @@
 #include "absl/strings/strip.h"
 #include "core/auth/credentials.h"
 #include "core/auth/password_checks.h"
+#include "core/auth/perimeter/leader_hosts.h"
 #include "core/auth/request_shares.h"
 #include "core/auth/security.h"
 #include "core/auth/stream_registry.h"
@@ -165,16 +166,19 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     server_.CheckHeads(std::bind_front(&Core::CheckHead, this));
     auto port = wire::OpenPort(
         environment_.clock(), environment_.network(), options_.bind,
-        {.on_http =
-             [this](auto connection, const std::string& first_bytes) {
-               server_.Adopt(std::move(connection), first_bytes);
-             },
-         .on_link =
-             [this](auto link) { candidate_.log()->Accept(std::move(link)); },
-         .handshake = [this](const auto& peer) { return Handshake(peer); },
-         .on_shortage = [this] { server_.ShedIdle(); },
-         .on_refused = std::bind_front(&auth::AuditLog::WriteRefusedLink,
-                                       &security_.audit())});
+        perimeter_.Guard(
+            {.on_http =
+                 [this](auto connection, const std::string& first_bytes) {
+                   server_.Adopt(std::move(connection), first_bytes);
+                 },
+             .on_link =
+                 [this](auto link) {
+                   candidate_.log()->Accept(std::move(link));
+                 },
+             .handshake = [this](const auto& peer) { return Handshake(peer); },
+             .on_shortage = [this] { server_.ShedIdle(); },
+             .on_refused = std::bind_front(&auth::AuditLog::WriteRefusedLink,
+                                           &security_.audit())}));
     if (!port.ok()) {
       return absl::Status(
           port.status().code(),
@@ -626,6 +630,12 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   SessionRelay sessions_{environment_};
   store::Candidate candidate_;
   Dispatcher dispatcher_;
+  auth::LeaderHosts own_hosts_{environment_, security_, options_.master};
+  auth::Perimeter perimeter_{
+      environment_, security_.config(), auth::Server::kFramework,
+      auth::ConfiguredHosts(options_.master, options_.store.peers,
+                            options_.store.named_peers),
+      &own_hosts_};
   std::unique_ptr<wire::Port> port_;
   std::unique_ptr<Framework> framework_;
   std::map<std::string, LocalRoute> local_routes_;

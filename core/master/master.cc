@@ -26,6 +26,7 @@
 #include "core/master/agents/agent_suspicion.h"
 #include "core/master/agents/agents.h"
 #include "core/master/agents/registration_queue.h"
+#include "core/master/auth/cluster_hosts.h"
 #include "core/master/auth/master_gate.h"
 #include "core/master/backup/backup_route.h"
 #include "core/master/builds/followers.h"
@@ -146,7 +147,7 @@ struct MasterComponents {
   MasterComponents(io::Environment& environment, const MasterOptions& options,
                    uint32_t ip, Leadership& leadership, LeaderProxy* proxy,
                    files::Files& files, RegistryTokens& own_tokens,
-                   const HostAuthority& authority)
+                   const HostAuthority& authority, ClusterHosts& own_hosts)
       : context(environment, options),
         registrar(context, leadership),
         offers(context),
@@ -176,8 +177,9 @@ struct MasterComponents {
         images(context, endpoints, authority),
         followers(context, endpoints, authority),
         problem_watch(context,
-                      [this, &leadership, &authority](ProblemList& out) {
+                      [&, this](ProblemList& out) {
                         FindProblems(leadership, authority, out);
+                        own_hosts.AddProblems(out);
                       }),
         ui(context,
            [this, &leadership] { return QuorumJson(Report(leadership)); }) {
@@ -386,18 +388,19 @@ class Master::Core final : public Leadership::Listener {
     CreateComponents();
     auto port = wire::OpenPort(
         environment_.clock(), environment_.network(), options_.bind,
-        {.on_http =
-             [this](std::unique_ptr<io::Connection> connection,
-                    std::string first) {
-               authority_.enabled() && http::TunnelServer::Wants(first)
-                   ? tunnels_.Adopt(std::move(connection), first)
-                   : server_.Adopt(std::move(connection), first);
-             },
-         .on_link = [this](auto link) { OnLink(std::move(link)); },
-         .handshake = [this](const auto& peer) { return Introduce(peer); },
-         .on_shortage = [this] { server_.ShedIdle(); },
-         .on_refused = std::bind_front(&auth::AuditLog::WriteRefusedLink,
-                                       &security_.audit())});
+        own_hosts_.perimeter().Guard(
+            {.on_http =
+                 [this](std::unique_ptr<io::Connection> connection,
+                        std::string first) {
+                   authority_.enabled() && http::TunnelServer::Wants(first)
+                       ? tunnels_.Adopt(std::move(connection), first)
+                       : server_.Adopt(std::move(connection), first);
+                 },
+             .on_link = [this](auto link) { OnLink(std::move(link)); },
+             .handshake = [this](const auto& peer) { return Introduce(peer); },
+             .on_shortage = [this] { server_.ShedIdle(); },
+             .on_refused = std::bind_front(&auth::AuditLog::WriteRefusedLink,
+                                           &security_.audit())}));
     if (!port.ok()) return port.status();
     port_ = *std::move(port);
     LOG(INFO) << "master " << id() << " at " << options_.advertise.ToString();
@@ -456,7 +459,8 @@ class Master::Core final : public Leadership::Listener {
     components_ = std::make_unique<MasterComponents>(
         environment_, options_, ip_, leadership_,
         options_.proxy_to_leader ? &proxy_ : nullptr, files_, tokens_,
-        authority_);
+        authority_, own_hosts_);
+    own_hosts_.AddRoute(components_->endpoints);
     components_->context.start_time = start_time_;
     components_->context.security = &security_;
     AddTicketRoutes(components_->endpoints, components_->context, teams_);
@@ -674,6 +678,8 @@ class Master::Core final : public Leadership::Listener {
   election::Announcer announcer_;
   LeaderProxy proxy_;
   files::Files files_;
+  ClusterHosts own_hosts_{environment_, options_, security_.config(),
+                          leadership_};
   std::unique_ptr<MasterComponents> components_;
   auth::PasswordChecks passwords_{environment_, security_.settings()};
   const http::Handler serve_ =

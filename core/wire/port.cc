@@ -107,14 +107,17 @@ class SharedPort final : public Port {
 
   void BecomeLink(Waiting& waiting) {
     const uint64_t id = waiting.id;
-    const std::string ip = waiting.connection->peer().ip;
+    const io::Connection* const connection = waiting.connection.get();
     waiting.link = std::make_unique<StreamLink>(std::move(waiting.connection));
     waiting.link->JoinBudget(clock_, budget_);
     waiting.link->Accept(
         absl::string_view(waiting.first).substr(kGreeting.size()),
-        [this, ip](Handshake peer) {
+        [this, connection](Handshake peer) -> absl::StatusOr<Handshake> {
           // A detector states no address of its own.
-          if (peer.purpose == Purpose::kDetector) peer.address.ip = ip;
+          if (peer.purpose == Purpose::kDetector)
+            peer.address.ip = connection->peer().ip;
+          if (callbacks_.admit_link)
+            RETURN_IF_ERROR(callbacks_.admit_link(*connection, peer));
           return callbacks_.handshake(peer);
         },
         [this, id](const absl::Status& status) { OnShaken(id, status); });

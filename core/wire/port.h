@@ -38,6 +38,10 @@ class Port {
     // Optional. A link was refused, because its peer failed to authenticate.
     std::function<void(const io::Endpoint& peer, const absl::Status& reason)>
         on_refused;
+    // Optional. Runs before `handshake`, and refuses the link with an error.
+    // The peer is told the message of an Unauthenticated one.
+    std::function<absl::Status(const io::Connection&, const Handshake& peer)>
+        admit_link = nullptr;
   };
 
   virtual ~Port() = default;

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/auth/credentials.h"
+#include "core/auth/perimeter/perimeter.h"
 #include "core/http/url.h"
 #include "io/network.h"
 #include "io/status_macros.h"
@@ -89,6 +90,19 @@ void Flags::AddTo(flags::FlagSet* flags) {
       .Check([](const std::string& text) {
         return io::ParseEndpoint(text).status();
       });
+  flags
+      ->Add(&trusted_networks_, "trusted_networks",
+            "Public addresses that may read the metrics and statistics, as "
+            "203.0.113.0/24,198.51.100.7. This machine and the private ranges "
+            "always may.")
+      .ValueName("NETWORKS")
+      .Check([](const std::string& list) {
+        return auth::ParseNetworks(list).status();
+      });
+}
+
+std::vector<std::string> Flags::trusted_networks() const {
+  return auth::ParseNetworks(trusted_networks_.value_or("")).value();
 }
 
 void Flags::AddForOldCluster(flags::FlagSet* flags) {

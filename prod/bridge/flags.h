@@ -48,6 +48,8 @@ class Flags {
   const std::optional<std::string>& metrics_address() const {
     return metrics_address_;
   }
+  // The public networks that may read the metrics and the statistics.
+  std::vector<std::string> trusted_networks() const;
 
  private:
   bool is_old_cluster_ = false;
@@ -56,6 +58,7 @@ class Flags {
   std::optional<std::string> credentials_;
   std::optional<std::string> ca_file_;
   std::optional<std::string> metrics_address_;
+  std::optional<std::string> trusted_networks_;
 };
 
 // At least one URL.

@@ -31,7 +31,10 @@ MetricsPort::MetricsPort(const char* name, io::Environment& environment,
               {.max_body_bytes = 4096, .max_connections = 100},
               [this](http::Request request, http::Responder responder) {
                 router_.Route(std::move(request), std::move(responder));
-              }) {
+              }),
+      config_{.trusted_networks = flags.trusted_networks()},
+      perimeter_(environment, config_, auth::Server::kFramework, {},
+                 /*hosts=*/nullptr) {
   if (!flags.metrics_address()) return;
   router_.Add("GET", "/metrics",
               [name, &link, add_more = std::move(add_more)](
@@ -42,12 +45,16 @@ MetricsPort::MetricsPort(const char* name, io::Environment& environment,
                 responder.Send(monitoring::ExpositionResponse(out.Take()));
               });
   const std::string& address = *flags.metrics_address();
+  const auto serve =
+      perimeter_.GuardHttp([this](auto connection, const std::string& first) {
+        server_.Adopt(std::move(connection), first);
+      });
   acceptor_ = ValueOrFail(
       name,
       io::WithoutTls(environment.network())
           .Listen(io::ParseEndpoint(address).value(),
-                  [this](std::unique_ptr<io::Connection> connection) {
-                    server_.Adopt(std::move(connection), "");
+                  [serve](std::unique_ptr<io::Connection> connection) {
+                    serve(std::move(connection), "");
                   }),
       "--metrics_address=" + address);
 }

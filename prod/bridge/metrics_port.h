@@ -6,6 +6,8 @@
 #include <functional>
 #include <memory>
 
+#include "core/auth/config.h"
+#include "core/auth/perimeter/perimeter.h"
 #include "core/http/router.h"
 #include "core/http/server.h"
 #include "core/monitoring/exposition.h"
@@ -29,6 +31,8 @@ class MetricsPort {
  private:
   http::Router router_{""};
   http::Server server_;
+  const auth::Config config_;
+  auth::Perimeter perimeter_;
   std::unique_ptr<io::Acceptor> acceptor_;
 };
 

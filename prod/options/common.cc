@@ -1,7 +1,6 @@
 #include "prod/options/common.h"
 
 #include <arpa/inet.h>
-#include <glog/logging.h>
 #include <netdb.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -237,9 +236,9 @@ std::vector<std::string> AddressWarnings(const Addresses& addresses,
   if (!exposure.empty()) {
     warnings.push_back(absl::StrCat(
         "listening on ", addresses.bind.ToString(),
-        " without authentication: anyone who can reach it can ", exposure,
-        "; run `mesos security init`, or restrict access to the port with a "
-        "firewall"));
+        " without authentication: anyone in a private network or in "
+        "--trusted_networks who reaches it can ",
+        exposure, "; run `mesos security init`"));
   }
   if (IsLoopback(addresses.advertise.ip)) {
     warnings.push_back(absl::StrCat(
@@ -248,12 +247,6 @@ std::vector<std::string> AddressWarnings(const Addresses& addresses,
         ": other machines cannot connect to it; set --ip or --advertise_ip"));
   }
   return warnings;
-}
-
-void WarnAboutExposure(const Addresses& addresses, absl::string_view exposure) {
-  for (const std::string& warning : AddressWarnings(addresses, exposure)) {
-    LOG(WARNING) << warning;
-  }
 }
 
 std::string DescribeAddresses(const Addresses& addresses) {

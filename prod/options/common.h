@@ -42,13 +42,10 @@ struct Addresses {
 absl::StatusOr<Addresses> ResolveAddresses(const AddressFlags& flags);
 
 // Warns of a port without authentication that other machines can reach, and of
-// an advertised address that they cannot. `exposure` continues "anyone who can
-// reach it can".
+// an advertised address that they cannot. `exposure` continues "anyone who
+// reaches it can".
 std::vector<std::string> AddressWarnings(const Addresses& addresses,
                                          absl::string_view exposure);
-
-// Logs the AddressWarnings.
-void WarnAboutExposure(const Addresses& addresses, absl::string_view exposure);
 
 // For --check_config: the addresses and the host name in effect.
 std::string DescribeAddresses(const Addresses& addresses);

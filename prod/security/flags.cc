@@ -10,6 +10,7 @@
 #include "core/auth/acls.h"
 #include "core/auth/credentials.h"
 #include "core/auth/key_file.h"
+#include "core/auth/perimeter/perimeter.h"
 #include "core/flags/flags.h"
 #include "core/rights/rules.h"
 #include "io/status_macros.h"
@@ -163,6 +164,20 @@ void SecurityFlags::AddTo(flags::FlagSet* flags) {
             "https://host[:port],...")
       .ValueName("ORIGINS")
       .Check(CheckOrigins);
+  flags
+      ->Add(&trusted_networks_, "trusted_networks",
+            absl::StrCat(
+                "Public addresses that may do whatever needs no login, as "
+                "203.0.113.0/24,198.51.100.7. Until every caller must log in, "
+                "the port serves only these, the private ranges and the "
+                "cluster's hosts. ",
+                role_ == kMaster
+                    ? "Agents, Marathon and Chronos follow the leader's value."
+                    : "The leading master's value applies too."))
+      .ValueName("NETWORKS")
+      .Check([](const std::string& list) {
+        return auth::ParseNetworks(list).status();
+      });
 }
 
 void SecurityFlags::AddDaemonFlags(flags::FlagSet* flags) {
@@ -329,6 +344,8 @@ absl::StatusOr<std::shared_ptr<const Config>> SecurityFlags::ToConfig(
       role_ != kAgent && replicas_.value_or(config.authenticates());
   config.audit_log = audit_log_.value_or("");
   config.allowed_origins = flags::SplitList(allowed_origins_.value_or(""));
+  ASSIGN_OR_RETURN(config.trusted_networks,
+                   auth::ParseNetworks(trusted_networks_.value_or("")));
   status = CheckComplete(facts, config);
   if (status.ok() && !facts.dry_run && !config.audit_log.empty()) {
     status = Blame("--audit_log", CreateIfMissing(config.audit_log));

@@ -66,6 +66,7 @@ class SecurityFlags {
   Text credentials_, acls_, credential_, replica_credential_;
   Text secrets_key_, rights_;
   Text token_key_, secret_, secret_file_, audit_log_, allowed_origins_;
+  Text trusted_networks_;
   bool http_readonly_ = false;
   bool http_readwrite_ = false;
   bool http_frameworks_ = false;

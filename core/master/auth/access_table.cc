@@ -97,6 +97,7 @@ constexpr RouteRule kRouteRules[] = {
     {"*", "/state.json", kReadOnly, Call::GET_STATE},
     {"*", "/state-summary", kReadOnly, Call::GET_STATE},
     {"*", "/slaves", kReadOnly, Call::GET_AGENTS},
+    {"GET", "/trusted-networks", kReadOnly, Call::GET_AGENTS},
     {"*", "/frameworks", kReadOnly, Call::GET_FRAMEWORKS},
     {"*", "/why", kReadOnly, Call::GET_FRAMEWORKS},
     {"*", "/tasks", kReadOnly, Call::GET_TASKS},

@@ -348,7 +348,7 @@ void Leadership::OnMembers(const std::optional<election::Members>& members) {
   SetPeers();
 }
 
-void Leadership::SetPeers() {
+std::vector<io::Endpoint> Leadership::peers() const {
   std::vector<io::Endpoint> peers =
       names_ != nullptr ? names_->Endpoints() : options_.masters;
   peers.insert(peers.end(), found_replicas_.begin(), found_replicas_.end());
@@ -356,8 +356,10 @@ void Leadership::SetPeers() {
   peers.erase(std::unique(peers.begin(), peers.end()), peers.end());
   peers.erase(std::remove(peers.begin(), peers.end(), options_.advertise),
               peers.end());
-  registrar_.log().SetPeers(peers);
+  return peers;
 }
+
+void Leadership::SetPeers() { registrar_.log().SetPeers(peers()); }
 
 void Leadership::OnJoined(int32_t) {}
 

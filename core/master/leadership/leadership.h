@@ -76,6 +76,8 @@ class Leadership final : public RegistryWriter,
     return leadership_state_;
   }
   log::LogNode& log() { return registrar_.log(); }
+  // The other masters that --masters or ZooKeeper names now.
+  std::vector<io::Endpoint> peers() const;
 
   // The id by which agents and frameworks know the cluster. It is the log's id,
   // unless the registry is in memory, and is empty before the log is formed.

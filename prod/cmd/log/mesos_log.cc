@@ -12,6 +12,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/auth/perimeter/perimeter.h"
 #include "core/base/version.h"
 #include "core/flags/flags.h"
 #include "core/log/log_node.h"
@@ -97,6 +98,13 @@ void AddProcessFlags(Flags& flags, flags::FlagSet& set) {
   set.Add(&flags.advertise, "advertise",
           "ip:port at which other replicas reach this one, if not --listen.");
   set.Add(&flags.peers, "peers", "ip:port,... of the other replicas.");
+  set.Add(&flags.trusted_networks, "trusted_networks",
+          "Public addresses, besides --peers, that may connect without "
+          "--replica_credential, as 203.0.113.0/24,198.51.100.7.")
+      .ValueName("NETWORKS")
+      .Check([](const std::string& list) {
+        return auth::ParseNetworks(list).status();
+      });
   set.Add(&flags.initialize, "initialize",
           "Help to form a log when there is none.");
   set.Add(&flags.join_token, "join_token",

@@ -46,6 +46,7 @@ struct Flags {
   std::string replica_credential;
   std::optional<prod::TlsFlags> tls;  // Set for commands that use the network.
   std::string cluster;
+  std::string trusted_networks;
 };
 
 // The authentication that --replica_credential asks for. Ends the process if

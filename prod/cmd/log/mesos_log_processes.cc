@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "core/auth/perimeter/leader_hosts.h"
 #include "core/auth/security.h"
 #include "core/log/log_node.h"
 #include "core/wire/port.h"
@@ -28,21 +29,24 @@ class Replica : public log::LogNode::Listener {
           std::vector<io::Endpoint> peers, std::FILE* out = stdout)
       : environment_(environment),
         out_(out),
-        security_(environment, SecurityConfig(flags), ""),
+        security_(environment, ConfigOf(flags), ""),
+        perimeter_(environment, security_.config(), auth::Server::kFramework,
+                   auth::ConfiguredHosts({}, peers), /*hosts=*/nullptr),
         node_(environment, OptionsOf(flags, advertise), this) {
     if (absl::Status status = security_.Start(); !status.ok()) Finish(status);
     node_.SetAuthenticator(security_.links());
     auto port = wire::OpenPort(
         environment.clock(), environment.network(), listen,
-        {.on_http = [](std::unique_ptr<io::Connection>, std::string) {},
-         .on_link =
-             [this](std::unique_ptr<wire::Link> link) {
-               node_.Accept(std::move(link));
-             },
-         .handshake =
-             [this](const wire::Handshake&) -> absl::StatusOr<wire::Handshake> {
-           return node_.MyHandshake();
-         }});
+        perimeter_.Guard(
+            {.on_http = [](std::unique_ptr<io::Connection>, std::string) {},
+             .on_link =
+                 [this](std::unique_ptr<wire::Link> link) {
+                   node_.Accept(std::move(link));
+                 },
+             .handshake = [this](const wire::Handshake&)
+                 -> absl::StatusOr<wire::Handshake> {
+               return node_.MyHandshake();
+             }}));
     if (!port.ok()) Finish(port.status());
     port_ = *std::move(port);
     node_.Start();
@@ -69,6 +73,15 @@ class Replica : public log::LogNode::Listener {
   io::Environment& environment_;
 
  private:
+  static std::shared_ptr<const auth::Config> ConfigOf(const Flags& flags) {
+    const auto given = SecurityConfig(flags);
+    auto config =
+        std::make_shared<auth::Config>(given ? *given : auth::Config());
+    // The flag's check has parsed it.
+    config->trusted_networks = *auth::ParseNetworks(flags.trusted_networks);
+    return config;
+  }
+
   static log::LogOptions OptionsOf(const Flags& flags,
                                    const io::Endpoint& advertise) {
     log::LogOptions options;
@@ -84,6 +97,7 @@ class Replica : public log::LogNode::Listener {
 
   std::FILE* const out_;
   auth::Security security_;
+  auth::Perimeter perimeter_;
   log::LogNode node_;
   std::unique_ptr<wire::Port> port_;
 };

@@ -1,0 +1,71 @@
+#include "core/master/auth/cluster_hosts.h"
+
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/auth/perimeter/leader_hosts.h"
+#include "core/json/copy.h"
+#include "core/json/writer.h"
+#include "core/overlay/public_address.h"
+
+namespace quorate::master {
+
+std::optional<std::vector<std::string>> ClusterHosts::Networks() {
+  std::set<std::string> networks(config_.trusted_networks.begin(),
+                                 config_.trusted_networks.end());
+  // Takes "IP" and "IP:PORT". A name is not looked up, because whoever owns it
+  // could point it anywhere.
+  const auto add = [&networks](absl::string_view address) {
+    const absl::string_view ip = address.substr(0, address.find(':'));
+    if (overlay::IsPublicAddress(ip)) networks.emplace(ip);
+  };
+  if (!options_.network.range.empty()) networks.insert(options_.network.range);
+  add(options_.advertise.ip);
+  for (const io::Endpoint& master : leadership_.peers()) add(master.ip);
+  // ZooKeeper does not list a master that is down, but its host may run more.
+  for (const log::LogStatus::Peer& peer : leadership_.log().status().peers) {
+    if (peer.member) add(peer.address);
+  }
+  for (const auto& [id, agent] : leadership_.state().admitted()) {
+    add(agent.address());
+    add(agent.info().hostname());
+  }
+  for (const auto& [id, framework] : leadership_.state().frameworks())
+    add(framework.info().hostname());
+  return std::vector<std::string>(networks.begin(), networks.end());
+}
+
+// An unreachable agent's address may have passed to a stranger, so the agent
+// returns by its id instead. That is random, and no stranger can read it here.
+bool ClusterHosts::IsMember(const wire::Handshake& peer) {
+  const registry::RegistryState& registry = leadership_.state();
+  return peer.purpose == wire::Purpose::kAgent &&
+         (registry.admitted().contains(peer.node_id) ||
+          registry.unreachable().contains(peer.node_id));
+}
+
+void ClusterHosts::AddRoute(Dispatch& dispatch) {
+  dispatch.AddRoute(
+      {"GET", auth::kTrustedNetworksPath, Scope::kLeader,
+       "The public addresses that the cluster serves without a login."},
+      [this](const http::Request&, http::Responder responder) {
+        std::string text;
+        json::JsonWriter out(&text);
+        json::WriteStrings(*Networks(), out.StartObject().Key("networks"));
+        out.EndObject();
+        responder.Send(http::Response::Json(text));
+      });
+}
+
+void ClusterHosts::AddProblems(std::vector<problems::Problem>& out) {
+  const std::string ips = absl::StrJoin(perimeter_.RefusedAgents(), ",");
+  if (ips.empty()) return;
+  out.push_back(
+      {"agent_refused", "cluster", problems::Severity::kWarning,
+       absl::StrCat("agents at the public addresses ", ips,
+                    " are refused, because agents need no login here"),
+       "if they are yours, add them to the masters' --trusted_networks"});
+}
+
+}  // namespace quorate::master

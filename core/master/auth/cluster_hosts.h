@@ -1,0 +1,51 @@
+// The public addresses that a master serves without a login: those of the other
+// masters, of the agents and frameworks in the registry, and its own
+// --trusted_networks. Only a peer that was admitted can enter the registry, so
+// no stranger can add itself.
+
+#ifndef QUORATE_CORE_MASTER_AUTH_CLUSTER_HOSTS_H_
+#define QUORATE_CORE_MASTER_AUTH_CLUSTER_HOSTS_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/auth/config.h"
+#include "core/auth/perimeter/perimeter.h"
+#include "core/master/http/dispatch.h"
+#include "core/master/leadership/leadership.h"
+#include "core/master/options.h"
+#include "core/problems/problem.h"
+
+namespace quorate::master {
+
+class ClusterHosts final : private auth::OwnHosts {
+ public:
+  // All arguments outlive this object.
+  ClusterHosts(io::Environment& environment, const MasterOptions& options,
+               const auth::Config& config, Leadership& leadership)
+      : options_(options),
+        config_(config),
+        leadership_(leadership),
+        perimeter_(environment, config, auth::Server::kMaster, {}, this) {}
+
+  auth::Perimeter& perimeter() { return perimeter_; }
+
+  // Adds the route from which agents and frameworks learn the addresses.
+  void AddRoute(Dispatch& dispatch);
+  // Reports the agents that are refused.
+  void AddProblems(std::vector<problems::Problem>& out);
+
+ private:
+  std::optional<std::vector<std::string>> Networks() override;
+  bool IsMember(const wire::Handshake& peer) override;
+
+  const MasterOptions& options_;
+  const auth::Config& config_;
+  Leadership& leadership_;
+  auth::Perimeter perimeter_;
+};
+
+}  // namespace quorate::master
+
+#endif  // QUORATE_CORE_MASTER_AUTH_CLUSTER_HOSTS_H_
