@@ -11,7 +11,7 @@ namespace quorate {
 
 // Version 1 is commit fceb72f, and version 2 is commit 04fff84. Neither reports
 // its number, and the packages of version 2 are numbered 1.12.0.
-inline constexpr char kRelease[] = "3.5.0";
+inline constexpr char kRelease[] = "4.0.0";
 
 }  // namespace quorate
 

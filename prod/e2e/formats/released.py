@@ -16,12 +16,14 @@ VERSION_3_1 = "0fcd6efc"
 VERSION_3_2 = "292598d7"
 VERSION_3_3 = "de35b03c"
 VERSION_3_4 = "1d38f038"
+VERSION_3_5 = "92ff8f41"
 # The releases whose process tests must pass.
 TESTED = {"3.1": VERSION_3_1, "3.2": VERSION_3_2, "3.3": VERSION_3_3,
-          "3.4": VERSION_3_4}
+          "3.4": VERSION_3_4, "3.5": VERSION_3_5}
 _VARIABLES = {VERSION_2: VARIABLE, VERSION_3: VARIABLE + "_3",
               VERSION_3_1: VARIABLE + "_3_1", VERSION_3_2: VARIABLE + "_3_2",
-              VERSION_3_3: VARIABLE + "_3_3", VERSION_3_4: VARIABLE + "_3_4"}
+              VERSION_3_3: VARIABLE + "_3_3", VERSION_3_4: VARIABLE + "_3_4",
+              VERSION_3_5: VARIABLE + "_3_5"}
 # In a test's runfiles, this file is a link into the checkout.
 CHECKOUT = pathlib.Path(__file__).resolve().parents[3]
 # Bazel points HOME to a temporary directory.

@@ -288,3 +288,9 @@ class Format7Test(Format6Test):
             [each["role"]
              for each in forks.ask("original", "GET", "/weights").json],
             forks.ROLES)
+
+
+class Format8Test(Format7Test):
+    """Written by release 3.5."""
+
+    FIXTURE = "format8.tar.xz"

@@ -9,8 +9,9 @@ import unittest
 
 from prod.e2e.formats.answers import like
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
-from prod.e2e.marathon_formats.write_fixture import call, zookeeper_flags
-from prod.local import frameworks, zookeeper
+from prod.e2e.marathon_formats.write_fixture import (
+    MASTERS_PATH, call, start, zookeeper_flags)
+from prod.local import zookeeper
 
 
 class Format1Test(unittest.TestCase):
@@ -28,19 +29,20 @@ class Format1Test(unittest.TestCase):
              RUNFILES / "prod/e2e/marathon_formats" / self.FIXTURE], check=True)
         self.stored = json.loads((self.folder / "contents.json").read_text())
 
-    def expect_contents(self, name, store=()):
-        """Without a master, nothing changes the state after it is loaded."""
-        port = free_base_port(2)
-        framework = frameworks.Framework(name, self.folder / name, port)
+    def start(self, name, store=(), master=None):
+        framework = start(
+            RUNFILES / "prod" / name, self.folder,
+            "--master=" + (master or "%s:%d" % (HOST, free_base_port(1))),
+            *(store or ["--work_dir=%s/%s/work" % (self.folder, name)]))
         self.addCleanup(framework.stop, 5)
-        framework.start([
-            str(RUNFILES / "prod" / name), "--config_dir=",
-            "--master=%s:%d" % (HOST, port + 1), "--http_address=" + HOST,
-            "--http_port=%d" % port,
-            *(store or ["--work_dir=%s/work" % framework.folder])])
+        return framework
+
+    def expect_contents(self, name, store=(), master=None):
+        framework = self.start(name, store, master)
         await_true(name + " serves", framework.serves)
         for path, expected in self.stored[name].items():
-            self.assertEqual(like(call(port, "GET", path), expected), expected)
+            self.assertEqual(
+                like(call(framework.port, "GET", path), expected), expected)
 
     def test_work_directories(self):
         for name in self.stored:
@@ -61,14 +63,18 @@ class Format2Test(Format1Test):
 
     FIXTURE = "format2.tar.xz"
 
-    def test_zookeeper(self):
+    def start_zookeeper(self):
         server = zookeeper.Server("zookeeper", self.folder / "zookeeper",
                                   free_base_port(1))
         self.addCleanup(server.stop, 0)
         server.launch()
         await_true("ZooKeeper serves", server.serves)
+        return server.port
+
+    def test_zookeeper(self):
+        port = self.start_zookeeper()
         for name in self.stored:
-            self.expect_contents(name, zookeeper_flags(name, server.port))
+            self.expect_contents(name, zookeeper_flags(name, port))
 
 
 class Format3Test(Format2Test):
@@ -93,6 +99,24 @@ class Format6Test(Format5Test):
     """Written by release 3.4."""
 
     FIXTURE = "format6.tar.xz"
+
+
+class Format7Test(Format6Test):
+    """Written by release 3.5, with revisions and the stores' owners."""
+
+    FIXTURE = "format7.tar.xz"
+
+    def test_zookeeper(self):
+        port = self.start_zookeeper()
+        url = "zk://%s:%d" % (HOST, port)
+        for name in self.stored:
+            store = zookeeper_flags(name, port)
+            other = self.start(name, store, url + "/other/mesos")
+            await_true("another cluster's instance exits",
+                       lambda: not other.running())
+            self.assertIn("it belongs to the masters at " + MASTERS_PATH,
+                          other.log.read_text())
+            self.expect_contents(name, store, url + MASTERS_PATH)
 
 
 if __name__ == "__main__":

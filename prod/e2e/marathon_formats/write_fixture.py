@@ -17,13 +17,14 @@ from typing import Any
 
 from prod.e2e.harness.harness import HOST, await_true, free_base_port
 from prod.local import cluster as local
-from prod.local import http_client, zookeeper
+from prod.local import frameworks, http_client, zookeeper
 
 SMALL = {"cpus": 0.01, "mem": 16}
+MASTERS_PATH = "/stored/mesos"
 READS = {
     "marathon": ["/v2/apps?embed=apps.tasks", "/v2/pods", "/v2/groups/versions",
                  "/v2/apps/db/store/versions", "/v2/deployments",
-                 "/v2/quorate/reservations"],
+                 "/v2/quorate/reservations", "/v2/quorate/revisions/undone"],
     "chronos": ["/v1/scheduler/jobs", "/v1/scheduler/job/first/runs"],
 }
 
@@ -38,6 +39,27 @@ def zookeeper_flags(program: str, port: int) -> list[str]:
     return ["--zk_hosts=%s:%d" % (HOST, port)]
 
 
+def start(program: pathlib.Path, folder: pathlib.Path,
+          *flags: str) -> frameworks.Framework:
+    """Without a master, nothing changes the state after it is loaded."""
+    framework = frameworks.Framework(program.name, folder / program.name,
+                                     free_base_port(1))
+    framework.start([str(program), "--config_dir=", "--http_address=" + HOST,
+                     "--http_port=%d" % framework.port, *flags])
+    return framework
+
+
+def record_owner(program: pathlib.Path, folder: pathlib.Path,
+                 port: int) -> None:
+    """A store in ZooKeeper belongs to the masters of its first instance."""
+    framework = start(program, folder, *zookeeper_flags(program.name, port),
+                      "--master=zk://%s:%d%s" % (HOST, port, MASTERS_PATH))
+    try:
+        await_true(program.name + " serves", framework.serves)
+    finally:
+        framework.stop(10)
+
+
 def copy_to_zookeeper(programs: pathlib.Path, folder: pathlib.Path) -> None:
     server = zookeeper.Server("zookeeper", folder / "zookeeper",
                               free_base_port(1))
@@ -49,6 +71,7 @@ def copy_to_zookeeper(programs: pathlib.Path, folder: pathlib.Path) -> None:
                 [programs / program, "restore", folder / program / "backup",
                  "--config_dir=", *zookeeper_flags(program, server.port)],
                 check=True)
+            record_owner(programs / program, folder, server.port)
     finally:
         server.stop(10)
 
@@ -68,6 +91,10 @@ def populate_marathon(port: int) -> None:
     deploy("POST", "/v2/pods", {"id": "/pod", "containers": [
         {"name": "only", "resources": SMALL,
          "exec": {"command": {"shell": "exec sleep 600"}}}]})
+    # A tree of revisions: one has failed, and a user has undone another.
+    for command in "exec sleep 600", "exit 1", "exec sleep 601":
+        deploy("PUT", "/v2/apps/undone?verify=true", {**SMALL, "cmd": command})
+    deploy("POST", "/v2/quorate/rollback/undone", {})
     web = {**SMALL, "instances": 2,
            "labels": {"QUORATE_CANARY_INSTANCES": "1"}}
     deploy("PUT", "/v2/apps/web", {**web, "cmd": "exec sleep 600"})

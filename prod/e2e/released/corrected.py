@@ -72,7 +72,8 @@ _OF_3_4 = {
 WRONG_RESULTS = {"3.1": _OF_3_1 | _OF_BOTH,
                  "3.2": _OF_3_2 | _OF_BOTH | _SINCE_3_2,
                  "3.3": _OF_3_3 | _SINCE_3_2,
-                 "3.4": _OF_3_4}
+                 "3.4": _OF_3_4,
+                 "3.5": {}}
 
 # These compare the programs with the release's own reference pages, so every
 # new flag, metric or route fails them. //third_party:released_sources_test
@@ -96,4 +97,5 @@ UNRELIABLE: dict[str, tuple[str, ...]] = {
     "3.2": (),
     "3.3": (),
     "3.4": (),
+    "3.5": (),
 }

@@ -50,7 +50,12 @@ _OF_3_4 = (
             "id state status runningCommit request log"),
     Listing(MARATHON, "/v2/quorate/operations", "operations", "id notes error"),
 )
-OF_RELEASE = {"3.1": _OF_3_1, "3.2": _OF_3_2, "3.3": _OF_3_3, "3.4": _OF_3_4}
+_OF_3_5 = (
+    *_OF_3_4,
+    Listing(MARATHON, "/v2/quorate/revisions/blog", "apps"),
+)
+OF_RELEASE = {"3.1": _OF_3_1, "3.2": _OF_3_2, "3.3": _OF_3_3, "3.4": _OF_3_4,
+              "3.5": _OF_3_5}
 SCHEDULE = Listing(MASTER, "/ui/backup-schedule", fields="settings")
 VERDICTS = Listing(MARATHON, "/v2/quorate/apps", "apps", "id verdict")
 OF_A_TRIAL = (

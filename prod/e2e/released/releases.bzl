@@ -1,12 +1,13 @@
 """The releases that the tests compare today's programs with."""
 
-PREVIOUS = "3.4"
+PREVIOUS = "3.5"
 
 # The suffixes of each release's targets.
 RELEASES = {
     "3.1": "_3_1",
     "3.2": "_3_2",
     "3.3": "_3_3",
+    "3.4": "_3_4",
     PREVIOUS: "",
 }
 

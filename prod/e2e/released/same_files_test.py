@@ -39,9 +39,9 @@ def program(release, name):
     return (released.programs(release) if release else RUNFILES / "prod") / name
 
 
-class Since34Test(MarathonTest):
+class Since35Test(MarathonTest):
     AGENT_FLAGS = ("--containerizers=docker,mesos",)
-    RELEASES = [released.VERSION_3_4, TODAY]
+    RELEASES = [released.VERSION_3_5, TODAY]
 
     def setUp(self):
         self.project = new_folder()
@@ -84,6 +84,10 @@ class Since34Test(MarathonTest):
             self.deploy_with(TODAY, edit + 1)
             self.assertNotEqual(self.containers(), before)
             before = self.containers()
+
+
+class Since34Test(Since35Test):
+    RELEASES = [released.VERSION_3_4, *Since35Test.RELEASES]
 
 
 class Since33Test(Since34Test):

@@ -194,6 +194,11 @@ class Version34Test(Version33Test):
         failures.repair_the_forum(self.host)
 
 
+class Version35Test(Version34Test):
+    FIXTURE = pathlib.Path("prod/e2e/released/host-3.5.tar.xz")
+    RECORDS = *records.OF_RELEASE["3.5"], records.SCHEDULE
+
+
 class Trial34Test(StoredHostTest):
     FIXTURE = pathlib.Path("prod/e2e/released/host-3.4-trial.tar.xz")
     SITE = blog.Blog
@@ -219,3 +224,7 @@ class Trial34Test(StoredHostTest):
             shop.expect(self.host, f"! mesos {command} 2>&1",
                         "only reads the repositories")
         self.assertEqual(self.repositories(), before)
+
+
+class Trial35Test(Trial34Test):
+    FIXTURE = pathlib.Path("prod/e2e/released/host-3.5-trial.tar.xz")

@@ -59,7 +59,13 @@ class StoredRecordsTest(unittest.TestCase):
         self.check("3.3")
 
     def test_3_4(self):
-        marathon = self.check("3.4")[records.MARATHON]
+        self.check_with_failures("3.4")
+
+    def test_3_5(self):
+        self.check_with_failures("3.5")
+
+    def check_with_failures(self, release):
+        marathon = self.check(release)[records.MARATHON]
         apps = http_client.call(marathon, "GET", records.VERDICTS.path)["apps"]
         self.assertEqual(
             [app["verdict"] for app in apps if app["id"] == "/forum/web"],

@@ -1,6 +1,6 @@
 """Upgrades three hosts from an earlier release's packages, under load.
 
-The runs for 3.3 and 3.4 end with the downgrades of docs/reference/releases.md.
+The runs for 3.3 and later end with the downgrades of CHANGELOG.md.
 """
 
 import functools
@@ -154,13 +154,13 @@ class UpgradeTest(unittest.TestCase):
         blog.await_edition(self.first, 3, "news")
         self.site.follow(self.first, "news")
 
-    def go_back_to_3_4(self):
-        """Follows "Going back to 3.4". The source stays."""
+    def go_back_with_the_source(self):
+        """Follows "Going back to 3.5", or to 3.4."""
         founded.run(self.first, f"""mesos drain {self.drained} --reactivate
             mesos start wiki""")
         self.site.follow(self.first, "news")
         eventually(self.assert_idle)
-        self.downgrade(OLD, "3.4")
+        self.downgrade(OLD, RELEASE)
         blog.await_edition(self.first, 3, "news")
 
     def read_and_deploy(self, text):
@@ -235,9 +235,9 @@ class UpgradeTest(unittest.TestCase):
             phases += [self.prepare_to_go_back, self.go_back,
                        self.use_the_earlier_release, self.go_back_to_3_2,
                        self.restart, self.use_3_2]
-        if RELEASE == "3.4":
-            phases += [self.go_back_to_3_4, self.use_the_earlier_release,
-                       self.return_and_roll_back]
+        if RELEASE in ("3.4", "3.5"):
+            phases += [self.go_back_with_the_source,
+                       self.use_the_earlier_release, self.return_and_roll_back]
         for phase in phases:
             with support.Load(*urls) as load:
                 phase()
