@@ -197,6 +197,7 @@ class Agent::Core final : private Registration::Listener,
   void DescribeCondition(wire::Pong* pong) const override {
     if (disk_.full()) *pong->mutable_full_disk() = *disk_.full();
     *pong->mutable_condition() = disk_.Condition();
+    if (retiring_) pong->set_shutting_down(true);
   }
   void OnRegistered(const std::string& agent_id) override;
   void OnDisconnected() override;
@@ -240,6 +241,7 @@ class Agent::Core final : private Registration::Listener,
   std::optional<io::Duration> recovery_time_;
   bool recovering_ = true;
   bool retiring_ = false;
+  bool retired_ = false;  // Its last task has ended.
   io::Timer exit_timer_;
 
   AgentGate gate_;
@@ -339,8 +341,6 @@ Commands::Context Agent::Core::CommandsContext() {
           .drain = drain_,
           .shut_down =
               [this](const std::string& reason) {
-                // The master removes a running agent only on this confirmation.
-                Unregister();
                 Retire(io::kExitFailure,
                        "the master refuses this agent: " + reason);
               },
@@ -567,10 +567,7 @@ void Agent::Core::OnRecovered(Registration::Identity identity) {
   registration_.Start(self_, std::move(identity));
 }
 
-void Agent::Core::ShutDown() {
-  Unregister();
-  Retire(io::kExitOk, "shut down");
-}
+void Agent::Core::ShutDown() { Retire(io::kExitOk, "shut down"); }
 
 void Agent::Core::Unregister() {
   wire::AgentMessage message;
@@ -583,7 +580,12 @@ void Agent::Core::Retire(int exit_code, const std::string& message) {
   LOG(WARNING) << "ending all executors: " << message;
   registration_.Stop();
   commands_.RefuseNewWork();
+  registration_.SendPong();
   executors_.ShutDown([this, exit_code, message] {
+    // The master answers this with TASK_GONE, on which frameworks start the
+    // successors. An agent that falls silent earlier becomes unreachable.
+    retired_ = true;
+    Unregister();
     store_.Write([](Checkpoints& checkpoints) { return checkpoints.Forget(); },
                  [this, exit_code, message] {
                    exit_timer_ = environment_.clock().RunAfter(
@@ -612,7 +614,7 @@ void Agent::Core::Describe(wire::ReregisterAgent* message) {
 void Agent::Core::OnRegistered(const std::string& agent_id) {
   info_.mutable_id()->set_value(agent_id);
   executors_.SetAgentId(agent_id);
-  if (disk_.full()) registration_.SendPong();
+  if (disk_.full() || retiring_) registration_.SendPong();
   executors_.OnMasterUp();
   operations_.OnMasterUp(agent_id);
   if (steps_.overlay != nullptr) {
@@ -628,7 +630,7 @@ void Agent::Core::OnRegistered(const std::string& agent_id) {
     registration_.Send(subscription);
   }
   // The agent sent its registration before it began to shut down.
-  if (retiring_) Unregister();
+  if (retired_) Unregister();
 }
 
 void Agent::Core::OnDisconnected() {

@@ -37,6 +37,15 @@ void AddProblemsOfJob(const Job& job, Millis now,
                      last.reason()));
   }
   if (job.definition.disabled()) return;
+  for (const auto& [number, run] : job.open_runs) {
+    if (!job.IsBlockedBy(run)) continue;
+    add("job_blocked",
+        absl::StrCat("starts no run, because one may still be running on the "
+                     "silent host ",
+                     LastAttempt(run).hostname()),
+        RemedyForUnreachable(run));
+    return;
+  }
   const Run* next = job.NextToLaunch();
   // A dependent job misses its run because of its parent, which is listed.
   if (last.state() == Run::MISSED && last.trigger() == Run::SCHEDULE &&

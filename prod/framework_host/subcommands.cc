@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/backup/cluster_backup.h"
 #include "core/framework_host/transfer.h"
@@ -139,9 +138,9 @@ void RunRestore(const framework_host::FrameworkHostOptions& options,
   }
   tool.Require(lock.status(), tool.location());
   const size_t keys = state->size();
-  // Marathon then searches for the volumes that the backup lacks.
-  if (absl::EqualsIgnoreCase(options.name, "marathon"))
-    (*state)[std::string(marathon::keys::kRestored)] = "";
+  // Marathon then searches for the volumes that the backup lacks, and Chronos
+  // skips the runs that may have taken place since.
+  (*state)[std::string(marathon::keys::kRestored)] = "";
   const std::unique_ptr<framework_host::Transfer> transfer =
       framework_host::WriteStore(
           tool.environment(), options, *std::move(state), force,

@@ -9,6 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
 #include "core/chronos/chronos.h"
+#include "sim/frameworks/operator_work.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -17,6 +18,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr int kMaxRequests = 30;
+constexpr io::Duration kLongestPause = seconds(320);
 
 int64_t ToMillis(io::Duration duration) {
   return std::chrono::duration_cast<milliseconds>(duration).count();
@@ -42,11 +44,19 @@ chronos::ChronosOptions SimulatedOptions() {
 ChronosUser::ChronosUser(sim::World& world, sim::Cluster& cluster,
                          sim::FrameworkHostGroup& group, sim::ApiClient& client)
     : world_(world),
+      cluster_(cluster),
       group_(group),
       client_(client),
       random_(world.NewRandom("chronos user")),
       runs_(world) {
   for (sim::AgentNode* agent : cluster.agents()) runs_.Watch(*agent);
+  cluster.checks().one_writer().subject_of =
+      [this](const io::ContainerSpec& spec) -> std::string {
+    const auto job = spec.environment.find("CHRONOS_JOB_NAME");
+    return job != spec.environment.end() && exclusive_.contains(job->second)
+               ? "the job " + job->second
+               : "";
+  };
 }
 
 http::Response ChronosUser::Call(const std::string& method,
@@ -66,6 +76,9 @@ void ChronosUser::Post(const std::string& endpoint, const std::string& name,
                        const std::string& fields) {
   bodies_[name] = absl::StrReplaceAll(
       absl::StrCat("{'name':'", name, "',", fields, "}"), {{"'", "\""}});
+  const json::Value job = json::Parse(bodies_[name]).value();
+  if (!job["concurrent"].AsBool() && job["concurrent"].AsInt() == 0)
+    exclusive_.insert(name);
   const http::Response response = Call("POST", endpoint, bodies_[name]);
   if (response.status != 204) {
     world_.FailExpectation(
@@ -149,10 +162,17 @@ bool ChronosUser::AllRunsHaveEnded() {
 
 void ChronosUser::Verify(io::Duration at_most) {
   const io::Instant deadline = world_.now() + at_most;
-  for (io::Duration pause = seconds(10); !AllRunsHaveEnded(); pause *= 2) {
+  for (io::Duration pause = seconds(10); !AllRunsHaveEnded();
+       pause = std::min(2 * pause, kLongestPause)) {
     if (world_.failure() || world_.now() >= deadline) {
       return world_.FailStuck("Chronos has not finished its runs: " +
                               Call("GET", "/jobs/summary").body);
+    }
+    if (pause > seconds(60)) {
+      for (const std::string& name : exclusive_) {
+        sim::RetireAsAdvised(cluster_, client_,
+                             Call("GET", "/job/" + name + "/runs").body);
+      }
     }
     world_.RunFor(std::min(pause, deadline - world_.now()));
   }
@@ -179,9 +199,7 @@ json::Value ChronosUser::VerifyPolicy(const std::string& name) {
   json::Value history = History(name);
   const json::Value job = json::Parse(bodies_.at(name)).value();
   if (world_.failure()) return history;
-  runs_.VerifyPolicy(history, {.concurrent = job["concurrent"].AsBool() ||
-                                             job["concurrent"].AsInt() != 0,
-                               .retries = job["retries"].AsInt(kDefaultRetries),
+  runs_.VerifyPolicy(history, {.retries = job["retries"].AsInt(kDefaultRetries),
                                .killed_by_user = killed_.contains(name)});
   return history;
 }

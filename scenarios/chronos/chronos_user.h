@@ -20,13 +20,14 @@ namespace quorate::scenarios {
 chronos::ChronosOptions SimulatedOptions();
 
 // Posts jobs through the API of any instance, remembers when they are due, and
-// verifies the histories with RunAccounting. In JSON arguments, single quotes
-// stand for double quotes.
+// verifies the histories with RunAccounting. OneWriter watches the jobs that
+// are not concurrent. In JSON arguments, single quotes stand for double quotes.
 class ChronosUser {
  public:
   // All arguments outlive the user.
   ChronosUser(sim::World& world, sim::Cluster& cluster,
               sim::FrameworkHostGroup& group, sim::ApiClient& client);
+  ~ChronosUser() { cluster_.checks().one_writer().subject_of = nullptr; }
 
   // Repeats the request until a leader has answered. `target` is relative to
   // /v1/scheduler.
@@ -59,7 +60,8 @@ class ChronosUser {
   sim::RunAccounting& runs() { return runs_; }
 
   // Waits until all due times have passed and all runs have ended, which must
-  // take no longer than `at_most`, and verifies every job's history.
+  // take no longer than `at_most`, and verifies every job's history. Meanwhile,
+  // the user retires the former agents for which a run waits.
   void Verify(io::Duration at_most);
 
  private:
@@ -70,6 +72,7 @@ class ChronosUser {
   json::Value VerifyPolicy(const std::string& name);
 
   sim::World& world_;
+  sim::Cluster& cluster_;
   sim::FrameworkHostGroup& group_;
   sim::ApiClient& client_;
   const std::unique_ptr<io::Random> random_;
@@ -78,6 +81,7 @@ class ChronosUser {
   std::map<std::string, std::set<int64_t>> due_ms_;
   std::map<std::string, std::vector<std::string>> parents_;
   std::set<std::string> killed_;
+  std::set<std::string> exclusive_;  // The jobs that are not concurrent.
 };
 
 // The bodies of the operator calls DRAIN_AGENT and REACTIVATE_AGENT.

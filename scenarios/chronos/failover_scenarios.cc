@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "scenarios/chronos/chronos_user.h"
 #include "scenarios/scenario.h"
@@ -172,9 +173,11 @@ sim::AgentNode& AwaitAgentOf(sim::World& world, ChronosCluster& c,
 
 // A task on a partitioned agent may still be running, so its run is recorded as
 // lost instead of being retried, and the task is killed when the agent returns.
+// Only a concurrent job gives a run up.
 SCENARIO(Chronos, UnreachableTaskIsLostAndNotRetried) {
   ChronosCluster c(world);
-  c.user.AddPeriodic("job", 1, 60s, "'command':'sleep 9999','retries':5");
+  c.user.AddPeriodic("job", 1, 60s,
+                     "'command':'sleep 9999','retries':5,'concurrent':true");
   sim::AgentNode& agent = AwaitAgentOf(world, c, "job");
   c.cluster.Cut({agent}, c.cluster.Others(agent));
   c.user.Verify(10min);
@@ -182,6 +185,55 @@ SCENARIO(Chronos, UnreachableTaskIsLostAndNotRetried) {
   c.cluster.Heal();
   EXPECT_SOON(c.user.runs().Running("job") == 0, 15min);
   EXPECT_NOW(c.user.runs().starts("job").size() == 1);
+}
+
+// No run starts beside one that is cut off, and its result still counts.
+SCENARIO(Chronos, AJobWaitsForItsUnreachableRun) {
+  ChronosCluster c(world);
+  c.user.AddPeriodic("job", 8, 120s, "'command':'sleep 500'");
+  sim::AgentNode& agent = AwaitAgentOf(world, c, "job");
+  c.cluster.Cut({agent}, c.cluster.Others(agent));
+  world.RunFor(10min);
+  EXPECT_NOW(c.user.runs().starts("job").size() == 1);
+  EXPECT_NOW(absl::StrContains(
+      c.user.Call("GET", "/job/job/runs").body,
+      absl::StrCat("'mesos drain ", agent.id(), " --mark_gone --now'")));
+  c.cluster.Heal();
+  c.user.Verify(30min);
+  EXPECT_NOW(c.user.Count("job", "lost") == 0);
+  EXPECT_NOW(c.user.Count("job", "succeeded") == 2);
+}
+
+SCENARIO(Chronos, AJobGoesOnWhenTheAgentOfItsRunIsRetired) {
+  ChronosCluster c(world);
+  c.user.AddPeriodic("job", 9, 60s, "'command':'sleep 30'");
+  sim::AgentNode& agent = AwaitAgentOf(world, c, "job");
+  const std::string retire = absl::StrCat(
+      R"({"type":"MARK_AGENT_GONE","mark_agent_gone":{"agent_id":{"value":")",
+      agent.id(), R"("}}})");
+  agent.PowerOff();
+  world.RunFor(5min);
+  EXPECT_NOW(c.user.runs().starts("job").size() == 1);
+  const io::Endpoint master = c.cluster.AwaitLeader(60s).address();
+  EXPECT_NOW(c.client.Call(master, "POST", "/api/v1", retire).status == 200);
+  c.user.Verify(10min);
+  EXPECT_NOW(c.user.Count("job", "lost") == 1);
+  EXPECT_NOW(c.user.Count("job", "succeeded") >= 2);
+}
+
+// The run outlasts SIGTERM, and the next is due every second.
+SCENARIO(Chronos, ARunIsGoneOnlyWhenItsAgentHasEndedIt) {
+  ChronosCluster c(world);
+  c.user.AddPeriodic(
+      "job", 30, 1s,
+      R"('command':'trap \u0027\u0027 TERM; sleep 20','retries':0)");
+  sim::AgentNode& agent = AwaitAgentOf(world, c, "job");
+  REQUIRE_NOW(agent.role() != nullptr);
+  agent.process()->Run([&agent] { agent.role()->ShutDown(); });
+  c.cluster.AwaitExit(agent, io::kExitOk, 30s);
+  c.user.Verify(5min);
+  EXPECT_NOW(c.user.Count("job", "lost") == 1);
+  EXPECT_NOW(c.user.Count("job", "succeeded") >= 1);
 }
 
 // A run that a drain interrupts is retried elsewhere, and its dependent runs.

@@ -69,6 +69,7 @@ ClusterChecks::ClusterChecks(World& world, const LogAgreement& agreement,
       epoch_fencing_(world),
       chosen_epochs_(world, agreement),
       task_truth_(world),
+      one_writer_(world),
       resource_accounting_(world),
       update_delivery_(world),
       admission_(world),
@@ -87,6 +88,7 @@ void ClusterChecks::Watch(AgentNode& agent) {
   agent.on_turn = [this, i = agents_.size()] { moved_agents_.push_back(i); };
   agents_.push_back({&agent, {}, "", world_.now()});
   task_truth_.Watch(agent);
+  one_writer_.Watch(agent);
 }
 
 void ClusterChecks::Watch(FrameworkNode& framework) {
@@ -320,6 +322,7 @@ void ClusterChecks::NoteGoneAgents() {
     for (const WatchedAgent& agent : agents_) {
       if (agent.id != id) continue;
       task_truth_.AgentGone(agent.node->name());
+      one_writer_.AgentGone(agent.node->name());
       update_delivery_.Forgotten(agent.node->name());
     }
   }
@@ -344,6 +347,7 @@ void ClusterChecks::Check(WatchedAgent& watched) {
     watched.id = agent.id();
     agent_names_[watched.id] = node.name();
     task_truth_.AgentBegins(node.name());
+    one_writer_.AgentBegins(node.name());
   }
   if (began) seen.changes = 0;
   if (Due(&seen)) CheckWorkload(watched);

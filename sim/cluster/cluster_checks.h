@@ -17,6 +17,7 @@
 #include "sim/checkers/cluster/fair_shares.h"
 #include "sim/checkers/cluster/framework_ends.h"
 #include "sim/checkers/cluster/one_leader.h"
+#include "sim/checkers/cluster/one_writer.h"
 #include "sim/checkers/cluster/queue_bounds.h"
 #include "sim/checkers/cluster/quota.h"
 #include "sim/checkers/cluster/resource_accounting.h"
@@ -75,6 +76,7 @@ class ClusterChecks {
 
   TaskTruth& task_truth() { return task_truth_; }
   OneLeader& one_leader() { return one_leader_; }
+  OneWriter& one_writer() { return one_writer_; }
   UpdateDelivery& update_delivery() { return update_delivery_; }
   ResourceAccounting& resource_accounting() { return resource_accounting_; }
   [[deprecated]] ResourceAccounting& resource_books() {
@@ -140,6 +142,7 @@ class ClusterChecks {
   EpochFencing epoch_fencing_;
   ChosenEpochs chosen_epochs_;
   TaskTruth task_truth_;
+  OneWriter one_writer_;
   ResourceAccounting resource_accounting_;
   UpdateDelivery update_delivery_;
   Admission admission_;

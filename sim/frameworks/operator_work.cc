@@ -24,6 +24,22 @@ void DrawOperatorWork(io::Random& random, Plan& plan) {
   }
 }
 
+void RetireAsAdvised(Cluster& cluster, ApiClient& client,
+                     const std::string& message) {
+  const size_t end = message.find(" --mark_gone --now'");
+  const MasterNode* leader = cluster.Leader();
+  if (end == std::string::npos || leader == nullptr) return;
+  const size_t begin = message.rfind(' ', end - 1) + 1;
+  const std::string id = message.substr(begin, end - begin);
+  for (AgentNode* agent : cluster.agents()) {
+    if (agent->id().empty() || agent->id() == id) return;
+  }
+  client.Call(leader->address(), "POST", "/api/v1",
+              absl::Substitute(R"({"type":"MARK_AGENT_GONE","mark_agent_gone":)"
+                               R"({"agent_id":{"value":"$0"}}})",
+                               id));
+}
+
 OperatorWork::OperatorWork(World& world, FrameworkHostSwarm& swarm)
     : world_(world),
       swarm_(swarm),

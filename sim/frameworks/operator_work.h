@@ -22,6 +22,11 @@ namespace quorate::sim {
 // Adds the knobs acl-change, machine-down and agent-restart.
 void DrawOperatorWork(io::Random& random, Plan& plan);
 
+// Marks the agent as gone whose retirement `message` advises, but only if its
+// host now has an agent with another id, so that its tasks have ended.
+void RetireAsAdvised(Cluster& cluster, ApiClient& client,
+                     const std::string& message);
+
 class OperatorWork {
  public:
   // Both outlive this object, and no request may be answered after it.

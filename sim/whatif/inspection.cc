@@ -11,6 +11,7 @@
 #include "core/marathon/placement/open_offer.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/policy.h"
+#include "core/marathon/state/suspects.h"
 #include "core/master/master.h"
 #include "core/master/state/cluster.h"
 #include "core/resources/operations.h"
@@ -44,7 +45,8 @@ bool AwaitsTimeout(const marathon::Workload& workload) {
     for (const marathon::Instance* instance :
          workload.instances.bucket(config, Availability::kFailing)) {
       if (instance->unreachable_since &&
-          !instance->spec->unreachable.disabled) {
+          !instance->spec->unreachable.disabled &&
+          !marathon::HoldsSharedPath(workload, *instance)) {
         return true;
       }
     }
@@ -147,7 +149,8 @@ std::string WhyIncomplete(SimulatedCluster& cluster, const std::string& app,
   if (workload == nullptr) return "it is being deleted";
   std::string reason = cluster.marathon().WaitReason(*workload);
   // The advice that follows has ids which exist only in the simulation.
-  reason = reason.substr(0, reason.find("; if the data on "));
+  for (const char* advice : {"; if the data on ", "; if the host is off "})
+    reason = reason.substr(0, reason.find(advice));
   if (reason.empty() &&
       workload->instances.Count(Availability::kInactive) > 0) {
     return "its unreachableStrategy keeps the lost instances";

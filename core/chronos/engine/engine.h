@@ -48,6 +48,7 @@ class Engine {
       // A run that has just been opened may already be past its epsilon.
       tasks_.OnTime(*job, now);
     }
+    if (table_.TakeRestoredMark()) ledger_.SkipRunsOfBackup(now);
   }
 
   JobTable& table() { return table_; }

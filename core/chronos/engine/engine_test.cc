@@ -319,7 +319,7 @@ TEST(TaskTest, EndedScheduleStillLaunchesItsLastRun) {
 TEST(TaskTest, TaskThatMayStillRunIsNeverRetried) {
   TestEngine e;
   e.Post("{'name':'a'}");
-  e.Post("{'name':'b'}");
+  e.Post("{'name':'b','concurrent':true}");
   e.Launch();
   e.Report("a", mesos::v1::TASK_UNKNOWN);
   e.Report("b", mesos::v1::TASK_UNREACHABLE);
@@ -331,6 +331,35 @@ TEST(TaskTest, TaskThatMayStillRunIsNeverRetried) {
   e.outbox.kills.clear();
   e.Report("b", TASK_RUNNING);
   EXPECT_EQ(e.outbox.kills.size(), 1);
+}
+
+TEST(TaskTest, UnreachableRunIsGivenUpOnlyOnceItsJobIsConcurrent) {
+  TestEngine e;
+  e.Post("{'name':'a'}");
+  e.Launch();
+  e.Report("a", mesos::v1::TASK_UNREACHABLE);
+  e.AdvanceBy(kHour);
+  EXPECT_EQ(e.Outcomes("a"), "running");
+  e.Post("{'name':'a','concurrent':true}");
+  e.AdvanceBy(10 * kMinute);
+  EXPECT_EQ(e.Outcomes("a").substr(0, 4), "lost");
+}
+
+TEST(TaskTest, RestoreRepeatsNoRunThatWasDueSinceTheBackup) {
+  TestEngine e;
+  e.Post(kHourly);
+  const Millis due = *e.job("a").NextDue();
+  store::State backup = e.stored();
+  backup["restored"] = "";
+  Counters counters;
+  Engine restored({}, counters);
+  ASSERT_TRUE(restored.Recover(backup).ok());
+  restored.AdvanceTo(due + kMinute);
+  const Job& job = *restored.table().Find("a");
+  EXPECT_EQ(job.NextToLaunch(), nullptr);
+  EXPECT_EQ(job.state.missed_count(), 2);
+  restored.AdvanceTo(due + kHour);
+  EXPECT_NE(job.NextToLaunch(), nullptr);
 }
 
 TEST(TaskTest, UnreachableTaskThatReturnsIsKept) {

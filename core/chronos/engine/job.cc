@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/chronos/job/job_reader.h"
+#include "core/problems/remedies.h"
 #include "io/status_macros.h"
 
 namespace quorate::chronos {
@@ -69,6 +70,17 @@ const Run* Job::NextToLaunch() const {
     if (run.state() == Run::QUEUED) return &run;
   }
   return nullptr;
+}
+
+bool Job::IsBlockedBy(const Run& run) const {
+  return !definition.concurrent() && run.state() == Run::RUNNING &&
+         LastAttempt(run).state() == "TASK_UNREACHABLE";
+}
+
+std::string RemedyForUnreachable(const Run& run) {
+  return "start that host; if it is off for good, run " +
+         problems::Advice(problems::Remedy::kGiveUpAgent,
+                          LastAttempt(run).agent_id());
 }
 
 }  // namespace quorate::chronos

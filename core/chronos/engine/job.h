@@ -57,6 +57,8 @@ struct Job {
   int CountRuns(Run::State in_state) const;
   // The oldest queued run, unless it has to wait for a running one; or null.
   const Run* NextToLaunch() const;
+  // True if `run` is unreachable, and holds back the job's later runs.
+  bool IsBlockedBy(const Run& run) const;
 };
 
 // An estimate of the memory that a definition takes.
@@ -66,6 +68,9 @@ inline size_t SizeOf(const JobDefinition& job, const Constraints& compiled) {
 }
 
 inline bool IsFinal(Run::State state) { return state >= Run::SUCCEEDED; }
+
+// What ends the wait for the unreachable `run`.
+std::string RemedyForUnreachable(const Run& run);
 
 // The run has at least one attempt.
 inline const Attempt& LastAttempt(const Run& run) {

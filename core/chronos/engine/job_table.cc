@@ -10,6 +10,7 @@ namespace quorate::chronos {
 namespace {
 
 constexpr char kFrameworkIdKey[] = "framework_id";
+constexpr char kRestoredKey[] = "restored";
 constexpr char kJobPrefix[] = "job/";
 constexpr char kStatePrefix[] = "state/";
 constexpr char kOrphanPrefix[] = "orphan/";
@@ -34,6 +35,7 @@ absl::Status JobTable::Load(const store::State& state) {
   if (const auto id = state.find(kFrameworkIdKey); id != state.end()) {
     framework_id_ = id->second;
   }
+  restored_ = state.contains(kRestoredKey);
   for (const auto& [key, value] : store::WithPrefix(state, kOrphanPrefix)) {
     orphans_.emplace(absl::StripPrefix(key, kOrphanPrefix), value);
   }
@@ -200,6 +202,12 @@ void JobTable::AddOrphan(const std::string& task_id,
 
 void JobTable::RemoveOrphan(const std::string& task_id) {
   if (orphans_.erase(task_id) > 0) changes_.Delete(kOrphanPrefix + task_id);
+}
+
+bool JobTable::TakeRestoredMark() {
+  if (!std::exchange(restored_, false)) return false;
+  changes_.Delete(kRestoredKey);
+  return true;
 }
 
 void JobTable::set_framework_id(const std::string& id) {

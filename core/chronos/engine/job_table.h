@@ -5,6 +5,7 @@
 //   state/NAME         JobState
 //   run/NAME/NUMBER    Run
 //   orphan/TASK_ID     the agent of a task that has no run and must be killed
+//   restored           the store comes from a backup, and has had no leader
 
 #ifndef QUORATE_CORE_CHRONOS_ENGINE_JOB_TABLE_H_
 #define QUORATE_CORE_CHRONOS_ENGINE_JOB_TABLE_H_
@@ -64,6 +65,9 @@ class JobTable {
   void AddOrphan(const std::string& task_id, const std::string& agent_id);
   void RemoveOrphan(const std::string& task_id);
 
+  // True once, if the table was loaded from a restored backup.
+  bool TakeRestoredMark();
+
   // Empty before the first subscription.
   const std::string& framework_id() const { return framework_id_; }
   void set_framework_id(const std::string& id);
@@ -79,6 +83,7 @@ class JobTable {
   std::map<std::string, std::set<std::string>> children_;
   std::map<std::string, std::string> orphans_;
   std::string framework_id_;
+  bool restored_ = false;
 
   RoleOf default_role_;
   Agenda agenda_;

@@ -163,6 +163,24 @@ void RunLedger::CancelWaitingRuns(Job& job, absl::string_view reason,
   }
 }
 
+void RunLedger::SkipRunsOfBackup(Millis now) {
+  const auto waiting = [](const Run& run) {
+    return run.state() != Run::RUNNING;
+  };
+  for (const auto& [name, each] : table_.jobs()) {
+    Job& job = *table_.Find(name);
+    for (std::vector<Run*> runs;
+         !(runs = SelectOpenRuns(job, waiting)).empty();) {
+      Run& run = *runs.front();
+      // Record leaves the dependents alone, whose runs are in the same doubt.
+      Record(job, run, run.failures() > 0 ? Run::FAILED : Run::MISSED,
+             "it may have run between the backup and the restore of Chronos; "
+             "if not, start it by hand",
+             now);
+    }
+  }
+}
+
 void RunLedger::RecordDiscardedSet(Job& job, Millis now) {
   if (job.definition.disabled()) return;
   Close(job, NewRun(job, Run::PARENTS, now), Run::MISSED,

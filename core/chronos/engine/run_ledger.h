@@ -49,6 +49,9 @@ class RunLedger {
              Millis now);
   // Closes the runs that wait for an offer or a retry and are not manual.
   void CancelWaitingRuns(Job& job, absl::string_view reason, Millis now);
+  // Closes the waiting runs of all jobs after a restore. The original may have
+  // made them after its backup.
+  void SkipRunsOfBackup(Millis now);
   // Records a missed run for a dependent whose set of parent runs can no longer
   // be completed, because its parents have changed.
   void RecordDiscardedSet(Job& job, Millis now);

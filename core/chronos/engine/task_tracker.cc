@@ -235,6 +235,11 @@ void TaskTracker::OnTime(Job& job, Millis now) {
     } else if (run.state() == Run::QUEUED) {
       ledger_.Close(job, run, Run::MISSED,
                     "it could not be launched within its epsilon", now);
+    } else if (!job.definition.concurrent()) {
+      // The job may have become concurrent by the next time.
+      run.set_wake_ms(now +
+                      std::max(ToMillis(policy_.unreachable_timeout), kMinute));
+      table_.SaveRun(job, run);
     } else {
       outbox_.events.push_back(
           EndOf(job, run, history::kind::kLost,

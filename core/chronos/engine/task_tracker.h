@@ -54,6 +54,10 @@ struct Placement {
 //
 // Invariant: a run gets another attempt only if the previous one is known not
 // to be running. If that cannot be known, the run is recorded as lost.
+//
+// An unreachable run of a job that is not concurrent is never given up, because
+// the next run would start beside it. It stays open until its agent returns or
+// an operator retires that.
 class TaskTracker {
  public:
   static constexpr int kMaxUndelivered = 20;

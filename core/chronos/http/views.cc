@@ -110,6 +110,19 @@ void WriteAttempt(const Attempt& attempt, absl::string_view url_prefix,
   out.EndObject().EndObject();
 }
 
+std::string ReasonOf(const Job& job, const Run& run) {
+  if (job.IsBlockedBy(run)) {
+    return "its host is silent, and no other run starts until this one is "
+           "known to have ended; " +
+           RemedyForUnreachable(run);
+  }
+  if (run.state() != Run::QUEUED) return run.reason();
+  return absl::StrCat(
+      job.volume_note,
+      job.volume_note.empty() || job.wait_reason.empty() ? "" : "; ",
+      job.wait_reason);
+}
+
 void WriteRun(const Job& job, const Run& run, absl::string_view url_prefix,
               JsonWriter& out) {
   out.StartObject().Key("number").Uint(run.number());
@@ -121,13 +134,7 @@ void WriteRun(const Job& job, const Run& run, absl::string_view url_prefix,
     out.Key("lastDue").String(FormatTime(run.range_last_ms()));
   }
   out.Key("outcome").String(OutcomeOf(run));
-  out.Key("reason").String(
-      run.state() == Run::QUEUED
-          ? absl::StrCat(
-                job.volume_note,
-                job.volume_note.empty() || job.wait_reason.empty() ? "" : "; ",
-                job.wait_reason)
-          : run.reason());
+  out.Key("reason").String(ReasonOf(job, run));
   if (run.preemptions() > 0) out.Key("preemptions").Int(run.preemptions());
   out.Key("ended").String(TimeText(run.ended_ms()));
   if (!run.arguments().empty()) out.Key("arguments").String(run.arguments());

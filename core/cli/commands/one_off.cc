@@ -16,6 +16,7 @@
 #include "core/marathon/json/read.h"
 #include "core/marathon/json/write.h"
 #include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/lost_hosts.h"
 #include "core/marathon/spec/one_off.h"
 #include "core/marathon/spec/service_policies.h"
 #include "core/problems/remedies.h"
@@ -103,6 +104,13 @@ void OneOff::CheckNeighbours(const marathon::Service& service,
           absl::StrCat(service.id, " depends on ", id,
                        ", which does not run; start it with 'mesos deploy . "
                        "--service=NAME', or add --no-deps")));
+  }
+  if (const marathon::RunSpec spec = marathon::EncodeService(service);
+      !has_command && is_up(service.id) && marathon::IsSoleWriter(spec)) {
+    session_.Fail(
+        Printable(absl::StrCat("a second ", service.id, " would write to ",
+                               marathon::ExclusivePathOf(spec),
+                               "; give a command, or stop the service first")));
   }
   for (const marathon::Mount& mount : service.mounts) {
     const auto* volume = mount.As<marathon::Mount::NamedVolume>();

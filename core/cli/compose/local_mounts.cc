@@ -95,4 +95,10 @@ std::string SharedPathAround(const Context& context, const std::string& path) {
   return innermost;
 }
 
+bool WritesToSharedPath(const Context& context, const Mount& mount) {
+  const auto* host = mount.As<Mount::HostPath>();
+  return host != nullptr && !mount.read_only &&
+         !SharedPathAround(context, host->path).empty();
+}
+
 }  // namespace quorate::cli::compose

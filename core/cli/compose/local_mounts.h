@@ -24,6 +24,7 @@ Mount::FileAccess AccessOfUpload(const Context& context, const Field& service,
 
 // The shared path of the cluster in which `path` lies, or "".
 std::string SharedPathAround(const Context& context, const std::string& path);
+bool WritesToSharedPath(const Context& context, const Mount& mount);
 
 }  // namespace quorate::cli::compose
 

@@ -82,6 +82,12 @@ class MountTranslator {
         paths.insert(SharedPathAround(context_, host->path));
     }
     paths.erase("");
+    app_.lost_host.shares_writes =
+        !targets_with_two_writers_.empty() &&
+        std::ranges::all_of(app_.mounts, [&](const Mount& mount) {
+          return !WritesToSharedPath(context_, mount) ||
+                 targets_with_two_writers_.contains(mount.target);
+        });
     for (const std::string& path : paths)
       app_.AddParameter(service_, "mountpoint", path);
   }
@@ -576,6 +582,8 @@ class MountTranslator {
     }
     app_.mounts.push_back(
         {mount["target"].Text(), read_only_, Mount::HostPath{path}});
+    if (takes_two_writers_ && WritesToSharedPath(context_, app_.mounts.back()))
+      targets_with_two_writers_.insert(mount["target"].Text());
   }
 
   // A pin keeps the services with host paths together on one agent.
@@ -609,6 +617,7 @@ class MountTranslator {
   App& app_;
   const std::map<std::string, bool> imports_;
   std::map<std::string, Field> by_target_;
+  std::set<std::string> targets_with_two_writers_;  // Of shared paths.
   // These two apply to the mount that is being added.
   bool read_only_ = false;
   bool takes_two_writers_ = false;

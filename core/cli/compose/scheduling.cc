@@ -13,6 +13,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "core/cli/compose/local_mounts.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/compose/selection.h"
 #include "core/marathon/spec/labels.h"
@@ -199,19 +200,30 @@ bool TakesRequests(const Project& project, const Field& service,
 }
 
 // False if a second instance would share data, a port, a device or a slot.
-bool MayRunTwice(const Node& service, const App& app) {
+bool MayRunTwice(const Context& context, const Node& service, const App& app) {
   return app.mode == ServiceMode::kReplicated && !app.has_host_port &&
          service["devices"].items.empty() && app.task.resources.gpus == 0 &&
          !HasSlots(app) &&
-         std::ranges::all_of(app.mounts, [](const Mount& mount) {
+         std::ranges::all_of(app.mounts, [&](const Mount& mount) {
            const auto* volume = mount.As<Mount::NamedVolume>();
            return mount.read_only || mount.is_files() ||
-                  (volume != nullptr && volume->shared);
+                  (volume != nullptr && volume->shared) ||
+                  (app.lost_host.shares_writes &&
+                   WritesToSharedPath(context, mount));
          });
 }
 
+bool HasOneWriter(const Context& context, const App& app) {
+  return app.has_exclusive_volume ||
+         (app.instances <= 1 && !app.lost_host.shares_writes &&
+          std::ranges::any_of(app.mounts, [&](const Mount& mount) {
+            return WritesToSharedPath(context, mount);
+          }));
+}
+
 // `starts_first` is the default for `order`.
-void TranslateUpdates(const Field& update, bool starts_first, App& app) {
+void TranslateUpdates(const Context& context, const Field& update,
+                      bool starts_first, App& app) {
   if (const Field order = update["order"]; order.present())
     starts_first = order.Choice({"stop-first", "start-first"}) == "start-first";
   const int64_t parallelism = update["parallelism"].Count(1);
@@ -227,7 +239,7 @@ void TranslateUpdates(const Field& update, bool starts_first, App& app) {
   if (action == "pause")
     app.upgrade.on_failure = marathon::UpgradePolicy::OnFailure::kStop;
   if (uptime > 0) app.upgrade.min_uptime_seconds = uptime;
-  if (starts_first && (app.has_exclusive_volume || app.has_host_port ||
+  if (starts_first && (HasOneWriter(context, app) || app.has_host_port ||
                        app.mode == ServiceMode::kEveryAgent)) {
     update["order"].Warn(
         "has no effect on a service that is global, has a host port or writes "
@@ -299,8 +311,9 @@ void TranslateScheduling(const Context& context, const Field& service,
 
 void TranslatePolicies(const Context& context, const Field& service, App& app) {
   TranslateRestarts(context, service, app);
-  TranslateUpdates(service["deploy"]["update_config"],
-                   app.instances == 1 && MayRunTwice(service.node(), app) &&
+  TranslateUpdates(context, service["deploy"]["update_config"],
+                   app.instances == 1 &&
+                       MayRunTwice(context, service.node(), app) &&
                        TakesRequests(context.project, service, app),
                    app);
 }

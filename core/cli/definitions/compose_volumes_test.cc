@@ -204,6 +204,25 @@ TEST_F(ComposeTest, ASharedPathReleasesAServiceFromItsHost) {
       "marathon.shared_paths");
 }
 
+TEST_F(ComposeTest, ASharedPathHasOneWriterUnlessEachMountAllowsTwo) {
+  options_.cluster.shared_paths = {"/mnt/nfs"};
+  const auto web = [this](const std::string& mounts, const std::string& keys) {
+    return Web(absl::StrCat(
+        "ports: ['81:80'], volumes: [{type: bind, source: /mnt/nfs/a, target: "
+        "/a",
+        mounts, "], ", keys));
+  };
+  const std::string minimum = "web.upgradeStrategy.minimumHealthCapacity";
+  ASSERT_EQ(web("}", "deploy: {update_config: {order: start-first}}"), "");
+  EXPECT_HAS(warnings_, "x-shared: true");
+  EXPECT_EQ(At(minimum), "0");
+  ASSERT_EQ(web(", x-shared: true}, '/mnt/nfs/b:/b'", ""), "");
+  EXPECT_EQ(At("web.labels.QUORATE_SHARED_WRITES"), "null");
+  ASSERT_EQ(web(", x-shared: true}, '/mnt/nfs/b:/b:ro'", ""), "");
+  EXPECT_EQ(At("web.labels.QUORATE_SHARED_WRITES"), "true");
+  EXPECT_EQ(At(minimum), "1");
+}
+
 TEST_F(ComposeTest, ASubpathStaysInsideItsVolume) {
   const auto part = [this](const char* path) {
     return Web(absl::StrCat("volumes: [{type: volume, source: v, target: /a, "

@@ -59,6 +59,7 @@ void Supervisor::Evaluate(Workload& workload) {
     Activate(context_, workload, context_.state.catalog.FindSpec(workload.id));
   if (context_.reconfigured.erase(workload.id) > 0)
     tracker_.OnReconfigured(workload);
+  tracker_.ReconsiderHold(workload);
   if (coverage_ != nullptr) coverage_->Select(workload);
 
   // 2. Stop instances. All later steps count those that remain.

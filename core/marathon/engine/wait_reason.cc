@@ -221,6 +221,21 @@ const char* DoubtAbout(const InstanceSet& instances) {
   return "being reconciled";
 }
 
+// Empty unless the only writer of a shared path is on a silent host.
+std::string SharedPathReason(const Workload& workload) {
+  if (workload.instances.all().empty()) return "";
+  const Instance& only = workload.instances.all().begin()->second;
+  if ((!only.unreachable_since && only.suspicion == Suspicion::kNone) ||
+      !HoldsSharedPath(workload, only))
+    return "";
+  return StrCat(
+      "its instance on ", only.agent->name(), " may still write to ",
+      ExclusivePathOf(*only.spec),
+      ", so it is not replaced while that host is silent; if the host is off "
+      "for good, run ",
+      problems::Advice(problems::Remedy::kGiveUpAgent, only.agent->id));
+}
+
 // Empty if the workload's action is in the running step, and has finished
 // before the others.
 std::string OtherStepReason(const State& state, const Workload& workload) {
@@ -273,6 +288,7 @@ namespace {
 
 std::string ExplainWait(const State& state, const Workload& workload,
                         io::Instant now, bool names_hold) {
+  if (auto reason = SharedPathReason(workload); !reason.empty()) return reason;
   if (const std::string id = UnstartedDependency(state, workload); !id.empty())
     return StrCat("waiting for ", id, " to start");
   if (const auto id = AwaitedNetworkOwner(state, workload); !id.empty())
@@ -311,9 +327,8 @@ std::string ExplainWait(const State& state, const Workload& workload,
   if (const int count = instances.Count(Availability::kUnconfirmed)) {
     parts.push_back(StrCat(InstancesAre(count), " ", DoubtAbout(instances)));
   }
-  if (const int count = instances.Count(Availability::kLeaving)) {
+  if (const int count = instances.Count(Availability::kLeaving))
     parts.push_back(StrCat(InstancesAre(count), " due to move"));
-  }
   if (const int count = instances.Count(Availability::kStopping)) {
     parts.push_back(StrCat(InstancesAre(count), " stopping"));
   }

@@ -303,6 +303,8 @@ bool OutgrowsItsStrategy(const RunSpec& spec, int declared_replicas) {
 }
 
 Capacity CapacityOf(const RunSpec& spec) {
+  if (IsSoleWriter(spec))
+    return {.minimum_healthy = 0, .maximum = spec.instances};
   const double count = spec.instances;
   Capacity capacity{
       .minimum_healthy = static_cast<int>(

@@ -128,6 +128,7 @@ Labels EncodeLabels(const Service& service) {
   choice(kRestartOrderLabel, service.upgrade.restart_starts_first);
   choice(kPullLabel, service.upgrade.restart_pulls);
   choice(kLostHostLabel, service.lost_host.on_suspicion);
+  choice(kSharedWritesLabel, service.lost_host.shares_writes);
   text(kBalancerGroupLabel, service.balancer_group);
   for (size_t i = 0; i < service.routes.size(); ++i) {
     for (const auto& [name, field] : kRouteTexts) {
@@ -232,7 +233,7 @@ UpgradePolicy UpgradePolicyOf(const RunSpec& spec) {
 
 LostHostPolicy LostHostPolicyOf(const RunSpec& spec) {
   return {ChoiceIn<LostHostPolicy::OnSuspicion>(spec, kLostHostLabel),
-          spec.unreachable};
+          spec.unreachable, ChoiceIn<bool>(spec, kSharedWritesLabel)};
 }
 
 ImageVolumes ImageVolumesOf(const RunSpec& spec) {

@@ -38,6 +38,7 @@ constexpr LabelRule kLabelRules[] = {
     {.name = kCanaryInstancesLabel, .min = 1, .max = kMaxValue},
     {.name = kCanaryPromoteLabel, .min = 1, .max = kMaxValue},
     {kLostHostLabel, {"", "replace", "wait"}},
+    {kSharedWritesLabel, {"false", "true"}},
     {kAwaitStartLabel},
     {kComposeServiceLabel},
     {kComposeOriginLabel},

@@ -20,6 +20,7 @@ inline constexpr char kRestartLabel[] = "QUORATE_RESTART";
 inline constexpr char kRestartOrderLabel[] = "QUORATE_RESTART_ORDER";
 inline constexpr char kPullLabel[] = "QUORATE_PULL";
 inline constexpr char kLostHostLabel[] = "QUORATE_LOST_HOST";
+inline constexpr char kSharedWritesLabel[] = "QUORATE_SHARED_WRITES";
 inline constexpr char kAwaitStartLabel[] = "QUORATE_AWAIT_START";
 inline constexpr char kIndexedLabel[] = "QUORATE_INDEXED";
 inline constexpr char kPrimaryCheckLabel[] = "QUORATE_PRIMARY_CHECK";

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/marathon/spec/id.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/service_policies.h"
@@ -19,6 +20,35 @@ bool MayShareData(const Mount& mount) {
 
 }  // namespace
 
+std::string ExclusivePathOf(const RunSpec& spec) {
+  if (!spec.app() || !spec.app()->container) return "";
+  const AppContainer& container = *spec.app()->container;
+  for (const auto& [key, mount_point] : container.parameters) {
+    if (key != "mountpoint") continue;
+    // None of these gets a successor, and a job's trial runs no command.
+    if (LostHostPolicyOf(spec).shares_writes || RunsOnEveryAgent(spec) ||
+        IsScheduled(spec) || ComposeSourceOf(spec).one_off)
+      return "";
+    for (const VolumeSpec& volume : container.volumes) {
+      if (volume.kind == VolumeSpec::Kind::kHost && !volume.read_only &&
+          IsWithin(ResolveId(volume.host_path, kRootId), mount_point))
+        return volume.host_path;
+    }
+  }
+  return "";
+}
+
+bool IsSoleWriter(const RunSpec& spec) {
+  return spec.instances <= 1 && !ExclusivePathOf(spec).empty();
+}
+
+bool IsLoneWorker(const RunSpec& spec) {
+  return PoliciesOf(spec).is_replaced_on_suspicion && spec.instances == 1 &&
+         spec.upgrade.minimum_health_capacity == 0 && RoutesOf(spec).empty() &&
+         LostHostPolicyOf(spec).on_suspicion !=
+             LostHostPolicy::OnSuspicion::kReplace;
+}
+
 bool IsReplacedWhenUnreachable(const RunSpec& spec) {
   const UnreachableStrategy strategy = LostHostPolicyOf(spec).unreachable;
   return !strategy.disabled && strategy.inactive_after_seconds == 0 &&
@@ -27,10 +57,12 @@ bool IsReplacedWhenUnreachable(const RunSpec& spec) {
 
 EarlyReplacement EarlyReplacementOf(const RunSpec& spec) {
   using enum LostHostPolicy::OnSuspicion;
-  const auto choice = LostHostPolicyOf(spec).on_suspicion;
+  const LostHostPolicy policy = LostHostPolicyOf(spec);
+  const auto choice = policy.on_suspicion;
   if (choice == kWait || !IsReplacedWhenUnreachable(spec) ||
       IsSingleInstance(spec) ||
-      std::ranges::any_of(MountsOf(spec), MayShareData))
+      (!policy.shares_writes &&
+       std::ranges::any_of(MountsOf(spec), MayShareData)))
     return EarlyReplacement::kNone;
   if (IsReplicated(spec) &&
       (choice == kReplace || PoliciesOf(spec).is_replaced_on_suspicion))

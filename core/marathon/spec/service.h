@@ -152,6 +152,8 @@ struct LostHostPolicy {
   enum class OnSuspicion { kUnspecified, kReplace, kWait };
   OnSuspicion on_suspicion = OnSuspicion::kUnspecified;
   UnreachableStrategy unreachable;
+  // Its shared paths take a second writer, although it has one replica.
+  bool shares_writes = false;
 };
 
 // The fields are empty unless the service comes from a Compose file.

@@ -69,13 +69,20 @@ std::vector<Instance*> ChooseExpired(const InstanceSet& instances, int wanted) {
   return expired;
 }
 
+bool HoldsSharedPath(const Workload& workload, const Instance& instance) {
+  return workload.instances.all().size() == 1 && !instance.inactive &&
+         !ExclusivePathOf(*instance.spec).empty() &&
+         (!workload.active || IsSoleWriter(*workload.active));
+}
+
 bool ServesUntilHostAnswers(const Workload& workload,
                             const Instance& instance) {
   if (workload.instances.all().size() != 1 || workload.Wanted() == 0 ||
       workload.instances.IsCurrent(instance) || !instance.MayStillServe())
     return false;
   const RunSpec& successor = *workload.active;
-  return (HasPersistentVolumes(*instance.spec) &&
+  return HoldsSharedPath(workload, instance) ||
+         (HasPersistentVolumes(*instance.spec) &&
           HasPersistentVolumes(successor)) ||
          std::ranges::any_of(NamedVolumesOf(successor),
                              [&](const std::string& name) {

@@ -29,8 +29,14 @@ bool HasSuspectOn(const InstanceSet& instances, const std::string& agent_id);
 // `wanted` others are available, and otherwise those beyond that number.
 std::vector<Instance*> ChooseExpired(const InstanceSet& instances, int wanted);
 
+// True for the only writer of a shared path. It is never given up, even if its
+// service is stopped or deleted, because the next writer must wait for its end.
+// Only the end of its task or the retirement of its agent releases the path, or
+// a definition that allows a second writer.
+bool HoldsSharedPath(const Workload& workload, const Instance& instance);
+
 // True for an app's only instance if it is outdated, may still serve on a host
-// that is out of reach, and has a volume that its successor needs. Until that
+// that is out of reach, and has storage that its successor needs. Until that
 // host answers, giving it up would gain nothing and take its routes away.
 bool ServesUntilHostAnswers(const Workload& workload, const Instance& instance);
 

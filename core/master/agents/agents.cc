@@ -166,6 +166,9 @@ void Agents::OnRegisteredMessage(Agent& agent, wire::AgentMessage message) {
     case wire::AgentMessage::kPong:
       NoteFullDisk(agent, message.pong(), offers_);
       NoteCondition(agent, message.pong(), context_.clock().WallNow());
+      // The next pong renews this, unless the agent has restarted meanwhile.
+      if (message.pong().shutting_down())
+        offers_.Withhold(agent, 2 * context_.options.agent_ping_timeout);
       return health_.OnPong(agent);
     case wire::AgentMessage::kStatusUpdate:
       ++context_.metrics.AddCounter("master/messages_status_update");

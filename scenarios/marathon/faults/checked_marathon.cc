@@ -153,7 +153,7 @@ CheckedMarathon::CheckedMarathon(sim::World& world, sim::Cluster& cluster,
       group_(group),
       client_(client),
       truth_(world),
-      volumes_(world),
+      volumes_(world, cluster.checks().one_writer()),
       backends_(world),
       acknowledged_(world),
       canaries_(world) {

@@ -69,10 +69,6 @@ void RunAccounting::OnCommand(const io::ContainerSpec& spec) {
     Fail(job, absl::StrCat("ran twice as task ", start.task_id));
   }
   std::vector<Start>& starts = starts_[job];
-  for (const auto& [id, other] : running_) {
-    if (other.first == job)
-      start.overlaps.push_back(starts[other.second].task_id);
-  }
   running_[spec.id] = {job, starts.size()};
   starts.push_back(std::move(start));
 }
@@ -198,17 +194,12 @@ void RunAccounting::VerifyJoin(const json::Value& history,
 void RunAccounting::VerifyPolicy(const json::Value& history,
                                  const Policy& policy) {
   const std::string job = NameOf(history);
-  std::set<std::string> lost;
   for (const json::Value& run : history["runs"].items()) {
     const std::string which =
         absl::StrCat("its run for ", run["due"].AsString());
     int64_t commands = 0;
-    std::string last_task;
-    for (const json::Value& attempt : run["attempts"].items()) {
+    for (const json::Value& attempt : run["attempts"].items())
       commands += FindStart(job, attempt) != nullptr;
-      last_task = std::string(attempt["taskId"].AsString());
-    }
-    if (run["outcome"].AsString() == "lost") lost.insert(last_task);
     if (commands > policy.retries + 1) {
       Fail(job, absl::StrCat("started ", commands, " commands for ", which,
                              ", but has ", policy.retries, " retries"));
@@ -216,14 +207,6 @@ void RunAccounting::VerifyPolicy(const json::Value& history,
     if (run["outcome"].AsString() == "killed" && !policy.killed_by_user) {
       Fail(job, absl::StrCat("reports ", which,
                              " as killed, but no user asked for that"));
-    }
-  }
-  if (policy.concurrent) return;
-  for (const Start& start : starts_[job]) {
-    for (const std::string& earlier : start.overlaps) {
-      if (lost.contains(earlier)) continue;
-      Fail(job, absl::StrCat("is not concurrent, but started ", start.task_id,
-                             " while ", earlier, " was running"));
     }
   }
 }

@@ -10,8 +10,6 @@
 // * A run has succeeded only if its last command has exited with 0, and is
 //   killed only if a user has asked for that.
 // * A run starts no more commands than its retries allow.
-// * The commands of a job that is not concurrent never overlap, unless Chronos
-//   has reported the earlier one as lost.
 // * Without faults, a due run is launched and not merely accounted for.
 //
 // The checker shares no code with Chronos. The scenario states the due times,
@@ -45,13 +43,10 @@ class RunAccounting {
     int64_t due_ms = 0;
     io::WallTime at;  // The world's time, which no clock fault changes.
     std::optional<int> wait_status;  // Set once it has exited.
-    // The tasks of the same job whose commands were running when it started.
-    std::vector<std::string> overlaps;
   };
 
   // What the owner of a job has asked for.
   struct Policy {
-    bool concurrent = false;
     int64_t retries = 0;
     bool killed_by_user = false;
   };

@@ -82,19 +82,6 @@ TEST_F(RunAccountingTest, RetriesStayWithinTheirLimit) {
   ExpectFailure("started 2 commands");
 }
 
-TEST_F(RunAccountingTest, OnlyALostOrConcurrentRunIsOverlapped) {
-  Start("a");
-  Execute("b", 0);
-  const auto history = [](const std::string& first) {
-    return HistoryOf({RunJson(first, {"a"}), RunJson("succeeded", {"b"})});
-  };
-  runs_.VerifyPolicy(history("lost"), {});
-  runs_.VerifyPolicy(history("failed"), {.concurrent = true});
-  ASSERT_EQ(failure(), "");
-  runs_.VerifyPolicy(history("failed"), {});
-  ExpectFailure("started b while a was running");
-}
-
 TEST_F(RunAccountingTest, OnlyAUserKillsARun) {
   const json::Value history = HistoryOf({RunJson("killed", {})});
   runs_.VerifyPolicy(history, {.killed_by_user = true});

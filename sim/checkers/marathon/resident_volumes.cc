@@ -23,22 +23,11 @@ ResidentVolumes::~ResidentVolumes() {
 void ResidentVolumes::Watch(Host& host) {
   HostContainers& containers = host.containers();
   const auto started = containers.on_command;
-  const auto ended = containers.on_command_ended;
   containers.on_command = [=, this, &host](const io::ContainerSpec& spec) {
     if (started) started(spec);
     OnCommand(host, spec);
   };
-  containers.on_command_ended = [=, this](const std::string& id,
-                                          std::optional<int> wait_status) {
-    if (ended) ended(id, wait_status);
-    for (auto& [instance_id, volume] : volumes_) {
-      if (volume.container == id) volume.container.clear();
-    }
-  };
-  unwatch_.emplace_back([=, &containers] {
-    containers.on_command = started;
-    containers.on_command_ended = ended;
-  });
+  unwatch_.emplace_back([=, &containers] { containers.on_command = started; });
 }
 
 void ResidentVolumes::Adopt(const std::string& instance_id, Host& host,
@@ -75,11 +64,9 @@ void ResidentVolumes::OnCommand(Host& host, const io::ContainerSpec& spec) {
   if (volume.directory != directory) {
     world_.Fail(
         absl::StrCat("task ", task, " has not got its instance's data"));
-  } else if (!volume.container.empty()) {
-    world_.Fail(
-        absl::StrCat("task ", task, " has got a volume that is in use"));
   }
-  volume.container = spec.id;
+  one_writer_.Takes("the volume of " + RunningTasks::InstanceOf(task),
+                    {host.name(), spec.id, task}, OneWriter::Overlap::kNever);
 }
 
 void ResidentVolumes::Check(const marathon::State& state) {

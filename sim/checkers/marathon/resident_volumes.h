@@ -1,7 +1,7 @@
 // Watches the persistent volumes of resident apps on the hosts' disks:
 //
 // * each task of an instance gets the very directory that its first task got;
-// * two tasks never use one volume at once;
+// * two tasks never use one volume at once, as OneWriter judges;
 // * a volume that a task has used is destroyed only after a wipe, a purge or
 //   its expiry, and not by the deletion of its app;
 // * a volume from another cluster is never destroyed;
@@ -19,13 +19,16 @@
 #include <vector>
 
 #include "core/marathon/state/state.h"
+#include "sim/checkers/cluster/one_writer.h"
 #include "sim/world/machine.h"
 
 namespace quorate::sim {
 
 class ResidentVolumes {
  public:
-  explicit ResidentVolumes(World& world) : world_(world) {}
+  // Both arguments outlive this object.
+  ResidentVolumes(World& world, OneWriter& one_writer)
+      : world_(world), one_writer_(one_writer) {}
   ~ResidentVolumes();
   ResidentVolumes(const ResidentVolumes&) = delete;
   ResidentVolumes& operator=(const ResidentVolumes&) = delete;
@@ -53,14 +56,13 @@ class ResidentVolumes {
     Host* host = nullptr;
     std::string path;
     FileSystem::NodePtr directory;
-    // The container of the task that uses the volume now, or empty.
-    std::string container;
     bool adopted = false;
   };
 
   void OnCommand(Host& host, const io::ContainerSpec& spec);
 
   World& world_;
+  OneWriter& one_writer_;
   std::map<std::string, Volume> volumes_;  // By instance id.
   std::set<std::string> releasable_;
   std::vector<std::function<void()>> unwatch_;

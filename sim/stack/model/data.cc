@@ -59,14 +59,12 @@ void Data::OnStarted(const Instance& instance, const Volume& description) {
   if (auto early = early_backups_.extract(volume.name))
     volume.unfinished = std::move(early.mapped());
   if (given_up_.contains(instance.spec.id)) return;
-  if (volume.writer != nullptr && !volume.writer->ended) {
-    checks_.Always(
-        "a volume has one writer",
-        volume.may_be_given_up && volume.writer->host != instance.host,
-        instance.ToString(), " has ", volume.name, " beside ",
-        volume.writer->ToString());
-    GiveUp(*volume.writer);
-  }
+  stack_.product.cluster.checks().one_writer().Takes(
+      "the volume " + volume.name,
+      {instance.host->name(), instance.spec.id, instance.ToString()},
+      volume.may_be_given_up ? OneWriter::Overlap::kGivenUp
+                             : OneWriter::Overlap::kNever);
+  if (volume.writer != nullptr && !volume.writer->ended) GiveUp(*volume.writer);
   volume.writer = &instance;
   std::vector<std::string>& directories = directories_[volume.name];
   directories = {volume.is_persistent

@@ -146,8 +146,7 @@ absl::Status Unpack(const backup::Parts& parts, const LogServer& server,
   options.store.work_dir = directory;
   ASSIGN_OR_RETURN(auto state,
                    backup::DecodeFramework(server.part, parts.at(server.part)));
-  if (server.part == "Marathon")
-    state[std::string(marathon::keys::kRestored)] = "";
+  state[std::string(marathon::keys::kRestored)] = "";
   return RunTool(*server.node, [&](io::Environment& own, const ToolDone& done) {
     return std::shared_ptr(framework_host::WriteStore(
         own, options, state, /*overwrite=*/false, done));

@@ -219,7 +219,8 @@ bool NeedsLost(Model& m, const Project& project, const std::string& service) {
   if (CountLiveHosts(m) == std::ssize(m.stack.product.cluster.agents()))
     return false;
   if (project.MayHave([&](const std::string& name, const Service& each) {
-        return name == service && project.ReleaseOf(each).awaits_lost_host;
+        return name == service &&
+               project.ReleaseOf(each).MayAwaitLostHost(each.replicas);
       }))
     return true;
   if (!project.MayHave([&](const std::string& name, const Service& each) {

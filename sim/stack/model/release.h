@@ -50,6 +50,11 @@ struct Release {
   bool needs_own_host() const {
     return storage == Storage::kVolumePerReplica || host_port != 0;
   }
+  // Whether it is not replaced on the mere suspicion of its host.
+  bool MayAwaitLostHost(int replicas) const {
+    return awaits_lost_host || (replicas == 1 && !is_app && !is_published() &&
+                                order != "start-first");
+  }
   // Whether it is of no use without its main port. Otherwise a main port that
   // has never answered only gets a warning.
   bool needs_main_port() const {

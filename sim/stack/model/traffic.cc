@@ -126,7 +126,11 @@ void Traffic::OnEnded(const Project& project, const Instance& instance) {
     const bool is_replaceable =
         floors_[app].processes > 0 && project.open_commands == 0 &&
         release.storage == Storage::kNone && !release.needs_own_host() &&
-        !release.is_app && !AwaitsLostHost(project, NameOf(app));
+        !release.is_app &&
+        !project.MayHave([&](const std::string& name, const Service& each) {
+          return name == NameOf(app) &&
+                 project.ReleaseOf(each).MayAwaitLostHost(each.replicas);
+        });
     Disturb(app, 1);
     if (is_replaceable) lost_[app] = &instance;
     return;

@@ -517,6 +517,9 @@ TEST(AgentTest, ShutDownUnregistersAndForgets) {
   w.Launch("t", "trap '' TERM; sleep 1000");
   ASSERT_TRUE(w.AwaitState("t", mesos::v1::TASK_RUNNING));
   w.agent_process->Run([&] { w.agent()->ShutDown(); });
+  ASSERT_TRUE(w.RunUntil(
+      [&] { return Count(w, wire::AgentMessage::kUnregisterAgent) == 1; }));
+  EXPECT_TRUE(w.agent()->workload().frameworks().empty());
   ASSERT_TRUE(w.RunUntil([&] { return !w.agent_process->alive(); }));
   EXPECT_EQ(w.agent_process->ended()->code, io::kExitOk);
   EXPECT_EQ(Count(w, wire::AgentMessage::kUnregisterAgent), 1);

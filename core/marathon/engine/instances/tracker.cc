@@ -205,6 +205,19 @@ void Tracker::OnReconfigured(Workload& workload) {
   }
 }
 
+void Tracker::ReconsiderHold(Workload& workload) {
+  if (workload.instances.all().size() != 1) return;
+  Instance& only =
+      *workload.instances.Find(workload.instances.all().begin()->first);
+  if (!only.unreachable_since || only.inactive || IsHeld(only)) return;
+  if (only.decommissioned) return Expunge(only);
+  if (only.confirmed && !timeouts_.contains(only.id)) ArmTimeout(only);
+}
+
+bool Tracker::IsHeld(const Instance& instance) const {
+  return HoldsSharedPath(context_.state.WorkloadOf(instance), instance);
+}
+
 void Tracker::OnSubscribed() {
   suspicions_.OnSubscribed();
   confirmation_wait_ = context_.clock.RunAfter(kTimeToConfirm, [this] {
@@ -507,7 +520,8 @@ void Tracker::Update(Instance& instance, const std::function<void()>& change) {
 void Tracker::Follow(Instance& instance) {
   const Condition condition = instance.condition();
   if (IsTerminal(condition) ||
-      (instance.decommissioned && instance.unreachable_since)) {
+      (instance.decommissioned && instance.unreachable_since &&
+       !IsHeld(instance))) {
     return Expunge(instance);
   }
   Reassess(instance);
@@ -526,6 +540,12 @@ void Tracker::Follow(Instance& instance) {
 
 void Tracker::Reassess(Instance& instance) {
   Suspicions::Assessment next = suspicions_.Assess(instance);
+  if (next.inactive && !instance.inactive) {
+    const RunSpecPtr& active = context_.state.WorkloadOf(instance).active;
+    if (IsHeld(instance) || (next.suspicion == Suspicion::kSuspected &&
+                             active && IsLoneWorker(*active)))
+      next = {.suspicion = Suspicion::kSuspected};
+  }
   if (instance.inactive && !next.inactive &&
       WouldDisplace(context_.state.WorkloadOf(instance), instance)) {
     next.inactive = suspicions_.IsOnProbation(instance);
@@ -573,7 +593,7 @@ void Tracker::ArmTimeout(Instance& instance) {
       instance.condition() == Condition::kStarting &&
       !instance.tasks.front().message.empty())
     least = limit;
-  if (instance.unreachable_since && !strategy.disabled) {
+  if (instance.unreachable_since && !strategy.disabled && !IsHeld(instance)) {
     start = *instance.unreachable_since;
     least = io::Duration::zero();
     limit = FromSeconds(instance.inactive ? strategy.expunge_after_seconds
@@ -609,6 +629,8 @@ void Tracker::OnTimeout(Instance& instance) {
     Update(instance, [&] { instance.expired = true; });
     return context_.Touch(context_.state.WorkloadOf(instance));
   }
+  // The definition may have changed since the timeout was armed.
+  if (IsHeld(instance)) return ArmTimeout(instance);
   Update(instance, [&] { instance.inactive = true; });
   context_.journal.Save(instance);
   ArmTimeout(instance);
@@ -649,7 +671,8 @@ void Tracker::CheckInvariants(Invariants& check) const {
                         .contains(instances.Find(id)),
                     id, "an instance is indexed by its availability");
       check.Require(!IsTerminal(instance.condition()) &&
-                        !(instance.decommissioned && IsOutOfReach(instance)),
+                        (!(instance.decommissioned && IsOutOfReach(instance)) ||
+                         IsHeld(instance)),
                     id,
                     "an instance is expunged when it has ended or is given up");
       check.Require(instance.condition() >= Condition::kRunning ||

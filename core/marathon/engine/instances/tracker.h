@@ -36,7 +36,8 @@ class Tracker final : private HealthMonitor::Listener {
 
   const Instance& Add(Instance instance);
   // Kills the instance's tasks. An unreachable or inactive one is expunged at
-  // once, which destroys `instance`; its tasks are killed if they return.
+  // once, which destroys `instance`; its tasks are killed if they return. One
+  // that HoldsSharedPath stays until it has ended.
   void Decommission(Instance& instance);
   // Expunges a decommissioned instance whose host is known to be off.
   void GiveUp(const Instance& instance) { Expunge(instance); }
@@ -53,6 +54,9 @@ class Tracker final : private HealthMonitor::Listener {
   void OnStatus(const mesos::v1::TaskStatus& status);
   // Applies a new policy to the instances whose hosts are already silent.
   void OnReconfigured(Workload& workload);
+  // Lets the timeouts of an unreachable instance run if the active definition
+  // no longer has to wait for its end. May expunge it.
+  void ReconsiderHold(Workload& workload);
   void OnSubscribed();
   // Makes every instance unconfirmed.
   void OnDisconnected();
@@ -86,6 +90,7 @@ class Tracker final : private HealthMonitor::Listener {
   void Update(Instance& instance, const std::function<void()>& change);
   // Starts and stops what the instance's condition calls for. May expunge it.
   void Follow(Instance& instance);
+  bool IsHeld(const Instance& instance) const;
   void Reassess(Instance& instance);
   void ReassessAll();
   void ArmTimeout(Instance& instance);
