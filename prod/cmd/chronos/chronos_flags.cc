@@ -91,9 +91,10 @@ void ChronosFlags::AddJobFlags(flags::FlagSet& flags) {
            "Disables a job after this many failed runs in a row; 0 never does. "
            "Manual runs do not count.")
       .Check(Between(0, 1000000000));
-  flags.Add(&unreachable_timeout_seconds_, "unreachable_timeout",
-            "How long a task may be unreachable before its run is recorded as "
-            "lost, in seconds.");
+  flags.Add(
+      &unreachable_timeout_seconds_, "unreachable_timeout",
+      "How long a run of a concurrent job may be unreachable before it is "
+      "recorded as lost, in seconds. Other jobs wait for their run.");
   flags
       .Add(&options_.runs.history_limit, "job_history_limit",
            "How many finished runs are kept for each job.")
