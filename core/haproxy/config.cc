@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/haproxy/first_certificate.h"
 #include "core/haproxy/syntax.h"
 #include "core/haproxy/versions.h"
 
@@ -251,14 +252,9 @@ bool HasPrimary(const Service& service) {
 }  // namespace
 
 BuiltConfig BuildConfig(const Services& services, const Settings& settings,
-                        const CanListen& can_listen, Holders holders) {
-  return BuildConfig(services, settings, can_listen, std::move(holders), {});
-}
-
-BuiltConfig BuildConfig(const Services& services, const Settings& settings,
-                        const CanListen& can_listen, Holders holders,
+                        const CanListen& can_listen, const Holders& holders,
                         const ClientSettings& clients) {
-  BuiltConfig built{.holders = std::move(holders)};
+  BuiltConfig built{.holders = holders};
   std::vector<VersionPort> ports;
   for (const auto& [id, service] : services) {
     std::ranges::move(RequestsOf(id, service, settings, built.by_app),
@@ -273,6 +269,7 @@ BuiltConfig BuildConfig(const Services& services, const Settings& settings,
     Restrict(grant, settings, clients, can_listen, built);
     AddProxies(grant, applied, built.config);
   }
+  KeepPlainSites(holders, settings, built);
   for (auto& [name, proxy] : built.config) {
     const auto app = services.find(*proxy.apps.begin());
     proxy.has_primary = app != services.end() && HasPrimary(app->second);

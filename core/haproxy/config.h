@@ -35,9 +35,12 @@ struct Proxy {
   PortOptions options = {};
   // Only one server may be used at a time, even by open connections.
   bool has_primary = false;
+  // The hosts that are not redirected yet; see first_certificate.h.
+  std::set<std::string> plain_hosts = {};
 
   bool HasLabelsOf(const Proxy& other) const {
-    return exposure == other.exposure && options == other.options;
+    return exposure == other.exposure && options == other.options &&
+           plain_hosts == other.plain_hosts;
   }
 };
 
@@ -45,8 +48,6 @@ struct Proxy {
 struct ClientSettings {
   // At most kMaxListItems networks, whose forwarding headers are believed.
   std::vector<std::string> trusted_proxies;
-  // Any client's forwarding headers reach the instances, as they did up to 3.1.
-  bool passes_headers = false;
   // Listeners on all IPv4 addresses also take all IPv6 addresses.
   bool ipv6 = false;
   // Render records this for WasUpgraded.
@@ -86,11 +87,7 @@ struct BuiltConfig {
 BuiltConfig BuildConfig(
     const Services& services, const Settings& settings,
     const std::function<absl::Status(const io::Endpoint&)>& can_listen,
-    Holders holders = {});
-BuiltConfig BuildConfig(
-    const Services& services, const Settings& settings,
-    const std::function<absl::Status(const io::Endpoint&)>& can_listen,
-    Holders holders, const ClientSettings& clients);
+    const Holders& holders = {}, const ClientSettings& clients = {});
 
 // True if the two differ at most in their servers.
 bool HaveSameProxies(const Config& a, const Config& b);

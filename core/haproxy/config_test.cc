@@ -307,6 +307,72 @@ TEST(ConfigTest, AServedAppKeepsItsClaimsThroughARestartAndABadLabel) {
   EXPECT_EQ(Names(Build(services, {}, saved)), "new_10000");
 }
 
+TEST(ConfigTest, OnlyARouteThatWasPlainStaysSoUntilItsCertificate) {
+  const Labels plain = {{"HAPROXY_0_VHOST", "a.test"},
+                        {"HAPROXY_0_PORT", "none"}};
+  Labels secure = plain;
+  secure.insert(
+      {{"HAPROXY_0_ACME", "true"}, {"HAPROXY_0_REDIRECT_TO_HTTPS", "true"}});
+  const auto with = [&](const char* key, const std::string& value) {
+    Labels labels = secure;
+    labels[key] = value;
+    return labels;
+  };
+  Holders saved;
+  const auto refuses = [&](const Labels& labels, const Settings& given = {}) {
+    const BuiltConfig built = Build({{"/a", App(labels)}}, given, saved);
+    saved = ParseHolders(RenderHolders(built.holders));
+    return absl::StrContains(Render(built.config, given), "if https_only");
+  };
+  EXPECT_TRUE(refuses(secure));
+  EXPECT_TRUE(refuses(secure));
+  EXPECT_FALSE(refuses(with("HAPROXY_0_AUTH", "a bad label")));
+  EXPECT_TRUE(refuses(secure));
+
+  EXPECT_FALSE(refuses(plain));
+  EXPECT_FALSE(refuses(secure));
+  EXPECT_FALSE(refuses(secure));
+  EXPECT_FALSE(
+      refuses(secure, {.public_certificates = {.issued = {"a.test"}}}));
+  EXPECT_TRUE(refuses(secure)) << "a lost certificate opens nothing";
+
+  EXPECT_FALSE(refuses(plain));
+  EXPECT_TRUE(refuses(with("HAPROXY_0_PATH", "/admin")));
+  EXPECT_FALSE(refuses(plain));
+  EXPECT_TRUE(
+      refuses(with("HAPROXY_0_BASIC_AUTH", "u:$5$s$" + std::string(43, 'a'))));
+
+  // Release 3.5 served such a site in plain HTTP, and saved only its holder.
+  saved = ParseHolders("# holder\ta.test/\t/a\n");
+  EXPECT_FALSE(refuses(secure));
+}
+
+TEST(ConfigTest, AnAllowListChecksTheVisitorUnlessItNamesOnlyProxies) {
+  const struct {
+    const char* list;
+    const char* trusted;
+    bool checks_visitor;
+  } kCases[] = {{"10.0.0.0/8", "10.0.5.1", true},
+                {"10.0.0.0/8", "10.0.0.0/8", true},
+                {"10.0.5.0/24", "10.0.5.1", true},
+                {"10.0.5.1 192.0.2.1", "10.0.5.1", true},
+                {"10.0.5.1", "2001:db8::/32", true},
+                {"10.0.5.1 10.0.5.2", "10.0.0.0/8", false},
+                {"10.0.5.0/24", "10.0.5.9/24", false},
+                {"198.18.0.0/15", "198.18.0.0/15", false}};
+  for (const auto& each : kCases) {
+    const BuiltConfig built = Build(
+        {{"/a", App({{"HAPROXY_0_MODE", "http"},
+                     {"HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL", each.list}})}});
+    EXPECT_TRUE(absl::StrContains(
+        Render(built.config, {}, {.trusted_proxies = {each.trusted}}),
+        absl::StrCat("deny unless { ",
+                     each.checks_visitor ? "var(txn.client) -m ip " : "src ",
+                     each.list, " }")))
+        << each.list << " behind " << each.trusted;
+  }
+}
+
 TEST(ConfigTest, TheAppsOfADeploymentGroupShareABackend) {
   const auto colour = [](const char* started_at, int service_port,
                          std::set<io::Endpoint> servers) {

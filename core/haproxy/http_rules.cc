@@ -1,13 +1,20 @@
 #include "core/haproxy/http_rules.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "core/haproxy/syntax.h"
+#include "core/overlay/addresses.h"
+#include "core/overlay/public_address.h"
 
 namespace quorate::haproxy {
 namespace {
@@ -53,6 +60,39 @@ std::vector<std::string> DisguisedPrefixes(const std::string& name,
   return conditions;
 }
 
+// No value for IPv6. As in HAProxy, the bits after the prefix do not count.
+std::optional<overlay::Range> Ipv4NetworkOf(const std::string& text) {
+  const std::pair<std::string, std::string> parts = absl::StrSplit(text, '/');
+  const std::optional<overlay::Address> address =
+      overlay::ParseAddress(parts.first);
+  uint32_t bits = 32;
+  if (!address ||
+      (!parts.second.empty() && !absl::SimpleAtoi(parts.second, &bits)))
+    return std::nullopt;
+  const uint64_t size = uint64_t{1} << (32 - bits);
+  return overlay::Range{static_cast<overlay::Address>(*address / size * size),
+                        size};
+}
+
+// Such a list says that visitors must come through the proxies. A wide private
+// network stands for internal clients instead, even if it is also trusted: to
+// read it as proxies would admit the whole Internet through them.
+bool NamesOnlyProxies(const Exposure& exposure, const ClientSettings& clients) {
+  constexpr uint64_t kMaxPrivateProxies = 256;
+  return std::ranges::all_of(exposure.allowed_networks, [&](const auto& text) {
+    const std::optional<overlay::Range> listed = Ipv4NetworkOf(text);
+    if (!listed ||
+        (listed->size > kMaxPrivateProxies &&
+         !overlay::IsPublicAddress(overlay::AddressText(listed->first))))
+      return false;
+    return std::ranges::any_of(clients.trusted_proxies, [&](const auto& each) {
+      const std::optional<overlay::Range> proxies = Ipv4NetworkOf(each);
+      return proxies && proxies->Contains(listed->first) &&
+             proxies->size >= listed->size;
+    });
+  });
+}
+
 }  // namespace
 
 void RenderPathRules(const Config& config, std::string& text) {
@@ -85,18 +125,22 @@ void RenderClientAddress(const ClientSettings& clients, std::string& text) {
   constexpr int kMaxProxiesInARow = 4;
   if (!clients.has_proxies()) return;
   for (const auto* list : {&clients.trusted_proxies, &clients.edge_proxies}) {
-    if (!list->empty())
-      Line(text, "acl quorate_hop var(txn.client) -m ip ",
-           absl::StrJoin(*list, " "));
+    if (list->empty()) continue;
+    const std::string networks = absl::StrJoin(*list, " ");
+    Line(text, "acl quorate_proxy src ", networks);
+    Line(text, "acl quorate_hop var(txn.client) -m ip ", networks);
   }
   if (!clients.edge_proxies.empty()) {
     Line(text, "acl quorate_edge src ",
          absl::StrJoin(clients.edge_proxies, " "));
-    // A visitor's quote would hide the entry that the proxy has appended.
-    Line(text, kBadRequest,
-         R"(quorate_edge { req.fhdr(x-forwarded-for) -m sub '"' })");
   }
+  // A visitor's quote would hide the entry that the proxy has appended.
+  Line(text, kBadRequest,
+       R"(quorate_proxy { req.fhdr(x-forwarded-for) -m sub '"' })");
   Line(text, "http-request set-var(txn.client) src");
+  Line(text, "http-request set-var(txn.client) req.hdr_ip(x-real-ip) ",
+       "if quorate_proxy", clients.edge_proxies.empty() ? "" : " !quorate_edge",
+       " !{ req.fhdr(x-forwarded-for) -m found }");
   // An entry that is no address ends the search.
   std::string conditions;
   for (int i = 1; i <= kMaxProxiesInARow; ++i) {
@@ -112,22 +156,20 @@ void RenderAllowList(const Exposure& exposure, const ClientSettings& clients,
                      std::string& text) {
   if (exposure.allowed_networks.empty()) return;
   const std::string networks = absl::StrJoin(exposure.allowed_networks, " ");
-  if (!exposure.http || clients.edge_proxies.empty()) {
-    return Line(
-        text,
-        exposure.http ? "http-request deny" : "tcp-request content reject",
-        " unless { src ", networks, " }");
-  }
-  Line(text, "http-request deny if !quorate_edge !{ src ", networks, " }");
-  Line(text, "http-request deny if quorate_edge !{ var(txn.client) -m ip ",
-       networks, " }");
+  const std::string peer = absl::StrCat("{ src ", networks, " }");
+  if (!exposure.http)
+    return Line(text, "tcp-request content reject unless ", peer);
+  const std::string visitor =
+      absl::StrCat("{ var(txn.client) -m ip ", networks, " }");
+  if (clients.has_proxies() && !NamesOnlyProxies(exposure, clients))
+    return Line(text, "http-request deny unless ", visitor);
+  if (clients.edge_proxies.empty())
+    return Line(text, "http-request deny unless ", peer);
+  Line(text, "http-request deny if !quorate_edge !", peer);
+  Line(text, "http-request deny if quorate_edge !", visitor);
 }
 
 void RenderTrust(const ClientSettings& clients, std::string& text) {
-  for (const auto* list : {&clients.trusted_proxies, &clients.edge_proxies}) {
-    if (!list->empty())
-      Line(text, "acl quorate_proxy src ", absl::StrJoin(*list, " "));
-  }
   Line(text, "http-request set-var(txn.used_tls) bool(true) if { ssl_fc }",
        clients.has_proxies()
            ? " || quorate_proxy { req.hdr(x-forwarded-proto,-1) -i https wss }"
@@ -136,13 +178,12 @@ void RenderTrust(const ClientSettings& clients, std::string& text) {
 
 void RenderForwarding(const Exposure& exposure, const ClientSettings& clients,
                       std::string& text) {
-  const bool passes = clients.passes_headers || HasOwnForwarding(exposure);
   const auto set = [&](absl::string_view name, absl::string_view value,
                        absl::string_view condition = "") {
     Line(text, "http-request set-header ", name, " ", value, " if !{ req.fhdr(",
          name, ") -m found }", condition);
   };
-  if (passes) {
+  if (HasOwnForwarding(exposure)) {
     Line(text, "http-request set-header X-Forwarded-Port %[dst_port]");
     Line(text, "http-request set-header X-Forwarded-Proto ",
          "%[ssl_fc,iif(https,http)]");

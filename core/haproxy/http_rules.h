@@ -17,10 +17,13 @@ inline constexpr char kUsedTls[] = "{ var(txn.used_tls) -m found }";
 // some servers would still read as belonging to another route.
 void RenderPathRules(const Config& config, std::string& text);
 
-// Finds the client in X-Forwarded-For: the last address that is no proxy's. In
-// HTTP mode, it precedes the following functions.
+// Finds the client in X-Forwarded-For: the last address that is no proxy's. A
+// trusted proxy may send X-Real-IP instead. In HTTP mode, it precedes the
+// following functions.
 void RenderClientAddress(const ClientSettings& clients, std::string& text);
 
+// In HTTP mode the list applies to that client, unless it names only trusted
+// proxies.
 void RenderAllowList(const Exposure& exposure, const ClientSettings& clients,
                      std::string& text);
 

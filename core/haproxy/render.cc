@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <functional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/haproxy/config.h"
+#include "core/haproxy/first_certificate.h"
 #include "core/haproxy/health.h"
 #include "core/haproxy/http_rules.h"
 #include "core/haproxy/syntax.h"
@@ -287,41 +289,33 @@ void RenderVirtualHosts(const Config& config, const Settings& settings,
   }
 }
 
-// Returns the host names that still wait for their first certificate, each
-// after a space. One of the operator's own certificates may cover any name.
-std::string UncertifiedHosts(const Exposure& exposure,
-                             const Settings& settings) {
-  std::string hosts;
-  if (!settings.certificates.empty()) return hosts;
-  for (const std::string& host : exposure.certified_hosts) {
-    if (!settings.public_certificates.issued.contains(host))
-      absl::StrAppend(&hosts, " ", host);
-  }
-  return hosts;
-}
-
 // The service port of an app with virtual hosts is not redirected: only their
 // frontend sets the variable.
 void RenderRedirect(const Proxy& proxy, const Settings& settings,
                     const ClientSettings& clients, std::string& text) {
   const Exposure& exposure = proxy.exposure;
   if (exposure.hosts.empty()) Line(text, kSetHost);
-  const std::string waiting = UncertifiedHosts(exposure, settings);
-  if (!waiting.empty())
-    Line(text, "acl uncertified var(txn.host) -m str", waiting);
+  std::set<std::string> waiting = UncertifiedHosts(exposure, settings);
+  if (!waiting.empty()) {
+    Line(text, "acl uncertified var(txn.host) -m str ",
+         absl::StrJoin(waiting, " "));
+  }
   const uint16_t port = settings.https_port;
   const std::string redirect =
       absl::StrCat("http-request redirect prefix https://%[var(txn.host)]",
                    port == 443 || port == 0 ? "" : absl::StrCat(":", port),
                    " code 301 if { var(txn.host) -m found } !", kUsedTls);
   Line(text, redirect, waiting.empty() ? "" : " !uncertified");
+  // A proxy in front has certificates of its own.
+  if (!waiting.empty() && clients.has_proxies())
+    Line(text, redirect, " quorate_proxy");
+  for (const std::string& host : proxy.plain_hosts) waiting.erase(host);
   if (!waiting.empty()) {
-    // A proxy in front has certificates of its own.
-    if (clients.has_proxies()) Line(text, redirect, " quorate_proxy");
-    // Nobody is asked to send a password in the clear.
-    if (!proxy.options.users.empty())
-      Line(text, "http-request deny deny_status 503 if uncertified !",
-           kUsedTls);
+    Line(text, "acl https_only var(txn.host) -m str ",
+         absl::StrJoin(waiting, " "));
+    Line(text, "http-request deny deny_status 503 content-type text/plain ",
+         R"(string "This site has no certificate yet.\n" if https_only !)",
+         kUsedTls);
   }
   // A request without a Host header cannot be redirected.
   if (exposure.hosts.empty()) Line(text, "http-request deny unless ", kUsedTls);

@@ -20,10 +20,17 @@ absl::Status HttpsModel::Load(absl::string_view config, io::Disk& disk) {
     } else if (absl::ConsumePrefix(&line, "  http-request return ")) {
       line.remove_prefix(line.find("].") + 2);
       loaded.thumbprint = std::string(line.substr(0, line.find(' ')));
+    } else if (absl::ConsumePrefix(&line,
+                                   "  acl uncertified var(txn.host) -m str ")) {
+      loaded.plain.merge(std::set<std::string>(absl::StrSplit(line, ' ')));
+    } else if (absl::ConsumePrefix(&line,
+                                   "  acl https_only var(txn.host) -m str ")) {
+      loaded.refused.merge(std::set<std::string>(absl::StrSplit(line, ' ')));
     } else if (absl::ConsumePrefix(&line, "  crt-base '")) {
       directory = absl::StrCat(absl::StripSuffix(line, "'"), "/");
     }
   }
+  for (const std::string& host : loaded.refused) loaded.plain.erase(host);
   if (!directory.empty()) {
     const auto list = disk.ReadFile(directory + "crt-list");
     RETURN_IF_ERROR(list.status());

@@ -28,6 +28,10 @@ struct HttpsModel {
   std::set<std::string> challenged;
   std::string thumbprint;
   std::map<std::string, std::string> certificates;  // By host name.
+  // The names that ask for a redirection to HTTPS, but get plain HTTP.
+  std::set<std::string> plain;
+  // Those that get status 503 instead.
+  std::set<std::string> refused;
 };
 
 class ChallengePort {

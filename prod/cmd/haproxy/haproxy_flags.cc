@@ -124,8 +124,8 @@ void HaproxyFlags::AddListenerFlags(flags::FlagSet* flags) {
   flags
       ->Add(&trusted_proxies_, "trusted_proxies",
             "The comma-separated networks of proxies whose forwarding headers "
-            "are believed, or none. Without it, only a load balancer that was "
-            "upgraded from 3.1 or earlier passes on a client's headers.")
+            "are believed, or none. Allow lists check the visitor that they "
+            "report, unless a list names only these proxies.")
       .ValueName("NETWORKS")
       .Check(CheckProxies);
   flags
@@ -201,7 +201,6 @@ haproxy::ClientSettings HaproxyFlags::clients(
     return Items(list == "none" ? "" : list.value_or(""));
   };
   return {.trusted_proxies = networks(trusted_proxies_),
-          .passes_headers = upgraded && !trusted_proxies_ && !edge_proxies_,
           .ipv6 = ipv6_.value_or(!upgraded),
           .upgraded = upgraded,
           .answers_health = true,

@@ -31,8 +31,8 @@ class HaproxyFlags {
   std::string name() const;
   std::string ca_file() const { return bridge_.ca_file(); }
   haproxy::Settings settings() const;
-  // A load balancer that began with 3.1 or earlier keeps the defaults of that
-  // release, since a proxy or a firewall in front may rely on them.
+  // A load balancer that began with 3.1 or earlier opens no port over IPv6
+  // unasked, since its firewall may cover only IPv4.
   haproxy::ClientSettings clients(const std::string& saved_config) const;
   const std::string& program() const { return program_; }
   const std::string& work_dir() const { return work_dir_; }

@@ -342,8 +342,6 @@ std::string FindHaproxy(const HaproxyFlags& values) {
   updater.RestoreHolders(saved);
   updater.clients = values.clients(saved);
   updater.clients.hook_port = parts.ListenForHooks(environment);
-  LOG_IF(WARNING, updater.clients.passes_headers)
-      << "any client can forge X-Forwarded-For; set --trusted_proxies";
   haproxy::ClusterUnion clusters(saved);
   const bridge::MetricsPort metrics(
       kName, environment, values.bridge(), marathon,

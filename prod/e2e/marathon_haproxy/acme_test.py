@@ -101,8 +101,8 @@ class AcmeTest(Cluster):
     def test_one_certificate_reaches_all_balancers_and_lasts(self):
         self.start_pebble()
         self.assertIn("mesos https enable", self.deploy())
-        await_true("no redirect precedes the certificate",
-                   lambda: fetch(self.first.http_port, Host=NAME).status == 200)
+        await_true("nothing is served before the certificate", lambda: (
+            "no certificate" in fetch(self.first.http_port, Host=NAME).text))
         for bad, message in (({"server": ""}, "server"),
                              ({"server": f"http://{HOST}:1/"}, "https://"),
                              ({"email": "../a@b"}, "ops@example.com"),

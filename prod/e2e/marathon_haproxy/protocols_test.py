@@ -11,7 +11,7 @@ import unittest
 
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true
 from prod.e2e.marathon_haproxy.bridge import fetch
-from prod.e2e.marathon_haproxy.fixture import BridgeTest
+from prod.e2e.marathon_haproxy.fixture import RELOAD_DRAIN, BridgeTest
 from prod.local import http_client
 
 ECHO = (RUNFILES / "prod/e2e/marathon_haproxy/echo.py").resolve()
@@ -120,19 +120,60 @@ class ProtocolsTest(BridgeTest):
         self.assertIn("http-keep-alive 20m",
                       (self.bridge.work / "haproxy.cfg").read_text())
 
-    def test_an_upgraded_balancer_passes_headers_until_it_has_the_flag(self):
+    def test_an_allow_list_checks_the_visitor_behind_a_trusted_proxy(self):
+        self.put("inner", self.ports[0], VHOST="a.test",
+                 BACKEND_NETWORK_ALLOWED_ACL="127.0.0.0/8")
+        self.put("proxied", self.ports[1], VHOST="b.test",
+                 BACKEND_NETWORK_ALLOWED_ACL=HOST)
+        self.relaunch("--trusted_proxies=" + HOST)
+        self.await_status(403, **CLAIMED)
+        self.await_status(200)
+        self.await_status(200, Host="b.test", **CLAIMED)
+        for status, header, value in (
+                (403, "x-forwarded-for", "192.0.2.1"),
+                (403, "x-forwarded-for", "127.0.0.9, 192.0.2.1"),
+                (400, "x-forwarded-for", '", 192.0.2.1'),
+                (403, "x-real-ip", "192.0.2.1"),
+                (200, "x-forwarded-for", "127.0.0.9"),
+                (200, "x-real-ip", "127.0.0.9")):
+            self.assertEqual(self.ask(**{header: value}).status, status, value)
+        self.assertIn("403", curl(
+            "--interface", "127.0.0.9", "-H", "Host: b.test", "-H",
+            "X-Forwarded-For: " + HOST,
+            f"http://{HOST}:{self.bridge.http_port}"))
+
+    def test_a_balancer_that_began_with_3_1_believes_no_client(self):
         self.bridge.shut_down()
         saved = self.bridge.work / "haproxy.cfg"
         saved.write_text(saved.read_text().replace("First started after", ""))
         self.put("web", self.ports[0], VHOST="a.test")
+        self.relaunch()
+        self.assertEqual(self.forwarded(), {
+            "x-forwarded-for": HOST, "x-real-ip": HOST,
+            "x-forwarded-host": "a.test", "x-forwarded-proto": "http"})
+
+    def test_only_a_site_that_was_plain_is_served_without_its_certificate(self):
+        self.bridge.command = [flag for flag in self.bridge.command
+                               if not flag.startswith("--ssl_certs=")]
+        self.relaunch()
+        secure = {"ACME": "true", "REDIRECT_TO_HTTPS": "true"}
+        self.put("old", self.ports[0], VHOST="a.test")
+        self.await_status(200)
+        self.put("old", self.ports[0], "2", drain=RELOAD_DRAIN, VHOST="a.test",
+                 **secure)
+        self.put("new", self.ports[1], VHOST="b.test", **secure)
+        saved = self.bridge.work / "haproxy.cfg"
+        await_true("both wait for a certificate",
+                   lambda: saved.read_text().count("acl uncertified") == 2)
         for _ in range(2):
+            await_true("the new site runs",
+                       lambda: fetch(self.ports[1]).status == 200)
+            reply = self.ask(Host="b.test")
+            self.assertEqual((reply.status, reply.text),
+                             (503, "This site has no certificate yet.\n"))
+            self.await_status(200)
             self.relaunch()
-            self.assertEqual(self.forwarded(), {
-                **CLAIMED, "x-forwarded-for": "192.0.2.1, " + HOST,
-                "x-forwarded-proto": "http"})
-        self.relaunch("--trusted_proxies=none")
-        await_true("the flag applies",
-                   lambda: self.forwarded()["x-real-ip"] == HOST)
+            self.bridge.await_log("reloaded HAProxy")
 
     def test_no_spelling_of_a_path_avoids_its_password(self):
         self.put("web", self.ports[0], VHOST="a.test,b.test")

@@ -2,9 +2,14 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <memory>
+#include <set>
+#include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "scenarios/marathon/faults/setup.h"
+#include "sim/haproxy/https_model.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -116,6 +121,34 @@ SCENARIO(MarathonHaproxy, TheServersStayWhileMarathonIsAway) {
   s.app.instances = 4;
   s.Deploy(s.app);
   EXPECT_SOON(s.servers() == 4, 10s);
+}
+
+SCENARIO(MarathonHaproxy, OnlyASiteThatWasPlainIsServedWithoutItsCertificate) {
+  MarathonSetup s(world);
+  sim::HaproxyNode& haproxy = s.marathon.AddHaproxy();
+  const auto https = haproxy.https = std::make_shared<sim::HttpsModel>();
+  const auto put = [&](const std::string& name, const char* is_secure) {
+    const http::Response answer = s.client.Call(
+        s.group.AwaitLeader().address(), "PUT", "/v2/apps/" + name,
+        absl::StrCat(R"({"cmd": "true", "instances": 0, "ports": [0], "labels":
+            {"HAPROXY_GROUP": "external", "HAPROXY_0_VHOST": ")",
+                     name, R"(.test", "HAPROXY_0_ACME": ")", is_secure,
+                     R"(", "HAPROXY_0_REDIRECT_TO_HTTPS": ")", is_secure,
+                     "\"}}"));
+    EXPECT_NOW(answer.status / 100 == 2);
+    world.RunFor(10s);
+  };
+  put("old", "false");
+  put("old", "true");
+  put("new", "true");
+  for (int boot = 0; boot < 2; ++boot) {
+    EXPECT_NOW(https->plain == std::set<std::string>{"old.test"});
+    EXPECT_NOW(https->refused == std::set<std::string>{"new.test"});
+    const int reloads = haproxy.reloads();
+    haproxy.LosePower();
+    haproxy.Restart();
+    EXPECT_SOON(haproxy.reloads() > reloads, 30s);
+  }
 }
 
 SCENARIO(MarathonHaproxy, ItTurnsToAnotherInstanceWhenOneFallsSilent) {

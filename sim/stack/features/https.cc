@@ -5,7 +5,7 @@
 // * No name is ordered more often than the server allows, through all
 // failovers,
 //   and the name without an address is never ordered.
-// * No load balancer loses a certificate.
+// * No load balancer loses a certificate, or serves a name in plain HTTP.
 // * A certificate is renewed before it expires.
 // * An order that stays pending for good only delays that.
 // * In the end it is valid, and each other name shows its cause.
@@ -48,6 +48,7 @@ class Https final : public Feature {
              .body = absl::StrCat(R"({"cmd":"true","instances":0,
                  "portDefinitions":[{"port":15000}],"labels":{
                  "HAPROXY_GROUP":"external","HAPROXY_0_ACME":"true",
+                 "HAPROXY_0_REDIRECT_TO_HTTPS":"true",
                  "HAPROXY_0_VHOST":")",
                                   hosts, "\"}}")});
     has_served_ = stack_.world.RunUntil([&] { return AllServe(); }, 1min);
@@ -63,6 +64,11 @@ class Https final : public Feature {
     if (!has_served_) return;
     for (const HaproxyNode* balancer : stack_.product.balancers) {
       if (!balancer->up()) continue;
+      for (const char* name :
+           {kGoodName, kOnceName, kRefusedName, kUnknownName}) {
+        if (balancer->https->plain.contains(name))
+          return Fail(name, " is served in plain HTTP at ", balancer->name());
+      }
       const bool has_failed_read =
           stack_.world.faults_of(balancer->name()).of(Fault::kReadFailed) > 0;
       if (Breaks(
