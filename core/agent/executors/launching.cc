@@ -10,11 +10,13 @@
 #include "core/agent/launch_steps/launches.h"
 #include "core/api/task_validation.h"
 #include "core/auth/token.h"
+#include "core/auth/view_filter.h"
 #include "core/flags/values.h"
 #include "core/launch_spec/image_health.h"
 #include "core/launch_spec/service.h"
 #include "core/v0/agent_id.h"
 #include "core/v0/upid.h"
+#include "core/wire/followers.h"
 
 namespace quorate::agent {
 namespace {
@@ -78,6 +80,10 @@ Variables MakeEnvironment(const AgentOptions& options, const io::Endpoint& self,
                           const Executor& executor) {
   Variables env = options.executor_environment_variables.value_or(Variables());
   env.emplace("PATH", kPath);
+  // A follower runs `mesos`, which is beside the agent's other programs if they
+  // are not installed.
+  if (auth::OwnerOfTask(executor.id()).ends_with(wire::kFollowerSuffix))
+    env["PATH"] = absl::StrCat(options.launcher_dir, ":", env["PATH"]);
   env["LIBPROCESS_PORT"] = "0";
   if (options.bind.ip != kAnyIp) env["LIBPROCESS_IP"] = options.bind.ip;
   env["MESOS_AGENT_ENDPOINT"] = self.ToString();

@@ -17,6 +17,10 @@ namespace quorate::marathon {
 absl::Status CheckTeamHas(const Call& call, const std::string& id,
                           rights::Privilege privilege);
 
+// Checks that the team of the project `call.id` may have a follower that works.
+absl::Status CheckFollowerAllowed(const Call& call,
+                                  const records::Source& source);
+
 // Whether the follower of the project `id` may build as root on its host.
 bool FollowerBuilds(const Call& call, const std::string& id);
 

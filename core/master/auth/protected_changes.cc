@@ -13,8 +13,9 @@ namespace quorate::master {
 
 auth::Refusal RequireLogin(const http::Request& request) {
   if (request.principal) return std::nullopt;
+  // A browser would answer a Basic challenge with a dialog in front of the UI.
   return auth::Unauthorized(
-      "Basic",
+      request.headers.Has("X-Requested-With") ? "Bearer" : "Basic",
       "Tokens and secrets need a login, and a master with --credentials; "
       "`mesos security init` sets both up");
 }

@@ -119,8 +119,7 @@ void Followers::OnLaunch(const AgentPeer& agent, wire::RunTask& run) {
   for (const io::Endpoint& master : authority_.Masters())
     urls.push_back(context_.url_scheme + "://" + master.ToString());
   add(wire::kFollowerMasters)->set_value(absl::StrJoin(urls, ","));
-  add(wire::kFollowerAuthority)
-      ->set_value(authority_.shared().authority.certificate);
+  add(wire::kFollowerAuthority)->set_value(authority_.trusted());
   const auto& rules = context_.accounts->rules();
   if (rules == nullptr || !agent.authenticated() ||
       !CheckMastersAreUpgraded(context_).ok())

@@ -4,15 +4,44 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "core/master/hosts/join_settings.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {
+namespace {
+
+// A longer file is a system's bundle, which would not fit into a variable.
+constexpr size_t kMaxTrustedBytes = 64 << 10;
+
+// The file may also hold a private key.
+std::string CertificatesIn(absl::string_view pem) {
+  constexpr absl::string_view kBegin = "-----BEGIN CERTIFICATE-----";
+  constexpr absl::string_view kEnd = "-----END CERTIFICATE-----";
+  std::string certificates;
+  for (size_t end = pem.find(kEnd); end != pem.npos; end = pem.find(kEnd)) {
+    const size_t begin = pem.rfind(kBegin, end);
+    if (begin != pem.npos)
+      absl::StrAppend(&certificates, pem.substr(begin, end - begin), kEnd,
+                      "\n");
+    pem.remove_prefix(end + kEnd.size());
+  }
+  return certificates.size() <= kMaxTrustedBytes ? certificates : "";
+}
+
+}  // namespace
 
 HostAuthority::HostAuthority(const MasterOptions& options,
                              auth::Security& security,
                              const registry::Registrar& registrar)
     : options_(options), links_(*security.links()), registrar_(registrar) {
+  if (!enabled() && options.authorities) {
+    security.settings().Add("the authorities", *options.authorities,
+                            [this](absl::string_view text) {
+                              trusted_ = CertificatesIn(text);
+                              return absl::OkStatus();
+                            });
+  }
   if (!enabled()) return;
   security.settings().Add(
       "the files for joining hosts", options.joining->shared_files,

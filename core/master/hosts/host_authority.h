@@ -27,6 +27,12 @@ class HostAuthority final : public wire::Authenticator {
   absl::StatusOr<std::string> Certify(const HostRecord& host,
                                       io::WallTime now) const;
 
+  // The certificates, in PEM, with which a client verifies the cluster's
+  // servers. If there are none, it uses those of its system.
+  const std::string& trusted() const {
+    return enabled() ? shared_.authority.certificate : trusted_;
+  }
+
   // The members of the log, sorted.
   std::vector<io::Endpoint> Masters() const;
   bool IsMaster(const std::string& ip) const;
@@ -58,6 +64,7 @@ class HostAuthority final : public wire::Authenticator {
   wire::Authenticator& links_;
   const registry::Registrar& registrar_;
   hosts::SharedFiles shared_;
+  std::string trusted_;
 };
 
 inline hosts::Role HostRole(bool master) {

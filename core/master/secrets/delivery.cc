@@ -87,7 +87,7 @@ absl::StatusOr<std::string> ValueFor(const Context& context,
                                      const AgentPeer& agent,
                                      const registry::Registry::Secret& secret,
                                      size_t room) {
-  if (!agent.authenticated()) {
+  if (!agent.authenticated() && !SecretsNeedNoLogin(context)) {
     return absl::FailedPreconditionError(
         "stored secrets are sent only to agents that authenticate; start this "
         "agent with --credential");
@@ -101,6 +101,12 @@ absl::StatusOr<std::string> ValueFor(const Context& context,
 }
 
 }  // namespace
+
+bool SecretsNeedNoLogin(const Context& context) {
+  const auth::Config& config = context.security->config();
+  return config.secrets_key && !config.credentials &&
+         context.options.bind.ip.starts_with("127.");
+}
 
 absl::Status CheckSecretAcl(const Context& context,
                             const mesos::v1::FrameworkInfo& framework,

@@ -13,6 +13,11 @@ namespace quorate::master {
 
 inline constexpr size_t kMaxSecretBytesPerTask = 2 << 20;
 
+// Whether operators and agents need no login for stored secrets. That holds for
+// a master with a key and no logins that listens only on loopback. Whoever
+// reaches it can run a task on its machine, and so could read the key anyway.
+bool SecretsNeedNoLogin(const Context& context);
+
 // Whether the ACLs let `framework` use the secret `name`.
 absl::Status CheckSecretAcl(const Context& context,
                             const mesos::v1::FrameworkInfo& framework,

@@ -18,6 +18,7 @@
 #include "core/json/writer.h"
 #include "core/master/auth/protected_changes.h"
 #include "core/master/secrets/deleted.h"
+#include "core/master/secrets/delivery.h"
 #include "core/master/secrets/keyring.h"
 #include "core/master/secrets/rekey.h"
 #include "core/master/state/events.h"
@@ -33,6 +34,10 @@ using http::Response;
 // A new leader waits this long too, since its registry may be from a backup.
 constexpr io::Duration kPruneInterval = std::chrono::hours(1);
 constexpr int kMaxPrunedAtOnce = 500;
+
+std::string UpdaterOf(const Request& request) {
+  return request.principal.value_or("anonymous");
+}
 
 size_t ValueBytes(const Keyring::Secret& secret) {
   return secret.sealed().size() - auth::Cipher::kTagBytes;
@@ -110,7 +115,8 @@ SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
                        auto handle) {
     dispatch.AddRoute({method, path, Scope::kLeader, help},
                       [this, handle](Request request, Responder responder) {
-                        if (auto refusal = RequireLogin(request)) {
+                        auth::Refusal refusal = RequireLogin(request);
+                        if (refusal && !SecretsNeedNoLogin(context_)) {
                           return responder.Send(*std::move(refusal));
                         }
                         (this->*handle)(request, std::move(responder));
@@ -238,7 +244,7 @@ void SecretRoutes::Store(const std::string& name, const std::string& value,
   registry::Operation operation;
   Keyring::Secret& secret = *operation.mutable_put_secret()->mutable_secret();
   secret.set_name(name);
-  secret.set_updater(*request.principal);
+  secret.set_updater(UpdaterOf(request));
   *secret.mutable_updated() = MakeTime(context_.clock().WallNow());
   std::string answer = "{}";
   const auto& secrets = context_.registry->state().secrets();
@@ -257,7 +263,7 @@ void SecretRoutes::Store(const std::string& name, const std::string& value,
   if (old != nullptr && context_.keyring->Open(*old).value_or("") != value) {
     // The registry writes in order, and nothing after a write that has failed.
     const auto kept =
-        Keep(*old, *request.principal, [](const absl::Status&) {});
+        Keep(*old, UpdaterOf(request), [](const absl::Status&) {});
     if (!kept.ok()) return responder.Send(ErrorResponse(kept.status()));
     answer = absl::StrCat("{\"replaced\":", *kept, "}");
   }
@@ -330,7 +336,7 @@ void SecretRoutes::DeleteNow(const Request& request, Responder responder) {
   const bool was_pending = IsPending(name);
   const auto shared = std::make_shared<Responder>(std::move(responder));
   const auto kept =
-      Keep(secrets.at(name), *request.principal,
+      Keep(secrets.at(name), UpdaterOf(request),
            [this, name, was_pending, shared](const absl::Status& outcome) {
              if (!outcome.ok()) return shared->Send(ErrorResponse(outcome));
              // A value that was stored meanwhile has no copy, and counts as

@@ -14,9 +14,25 @@
 #include "prod/options/v0_flags.h"
 #include "prod/program.h"
 #include "prod/runtime/systemd.h"
+#include "prod/security/secret_files.h"
 #include "prod/system/linux_system.h"
 #include "prod/tls/flags.h"
 #include "prod/web/bundles.h"
+
+namespace quorate {
+namespace {
+
+std::shared_ptr<const auth::Source> ReadAuthorities(
+    const prod::TlsOptions& tls) {
+  if (!tls.enabled || tls.ca_file.empty()) return nullptr;
+  absl::StatusOr<std::string> text = prod::ReadSecretFile(tls.ca_file);
+  if (!text.ok()) prod::FailUsage("mesos-master", text.status().message());
+  return std::make_shared<const auth::Source>(
+      auth::Source{*std::move(text), tls.ca_file});
+}
+
+}  // namespace
+}  // namespace quorate
 
 int main(int argc, char** argv) {
   using namespace quorate;
@@ -57,6 +73,7 @@ int main(int argc, char** argv) {
   prod::Environment environment(
       &loop, {.container_folder = options->work_dir + "/containers",
               .tls = tls.Options()});
+  options->authorities = ReadAuthorities(tls.Options());
   options->web_ui = &prod::MasterUi();
   options->system = prod::LinuxSystem();
   options->webhook_sender = prod::NewCurlSender();
