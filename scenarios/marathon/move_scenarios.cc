@@ -45,13 +45,12 @@ class DrainCommand {
                 {.masters = {.masters = AddressesOf(c.cluster.masters())}}),
         marathon_(c.client.process().clock(), c.client.process().network(),
                   AddressesOf(c.marathon.instances()), 10s),
-        mover_(
-            c.client.process().clock(), leader_, &marathon_,
-            {.agent = agent.id(), .limit = limit, .marathon_is_optional = true},
-            {[this](const std::string& line) {
-               absl::StrAppend(&output, line, "\n");
-             },
-             [this](const auto& result) { outcome = result; }}) {}
+        mover_(c.client.process().clock(), leader_, &marathon_,
+               {.agent = agent.id(), .limit = limit},
+               {[this](const std::string& line) {
+                  absl::StrAppend(&output, line, "\n");
+                },
+                [this](const auto& result) { outcome = result; }}) {}
 
   bool Ended(MoverState state) const {
     return outcome && outcome->ok() && (*outcome)->state == state;
@@ -127,15 +126,14 @@ SCENARIO(Drain, ServicesMoveWithinTheirStrategyThroughFailovers) {
   EXPECT_NOW(drain.Ended(MoverState::kDone) && CountOn(c, agent) == 0);
 }
 
-SCENARIO(Drain, WithoutAnyMarathonItWarnsAndGoesOn) {
+SCENARIO(Drain, WithoutAnyMarathonItChangesNothing) {
   MarathonCluster c(world);
   sim::AgentNode& agent = CrowdOneAgent(world, c, "'instances': 2");
   for (auto* instance : c.marathon.instances()) instance->Kill();
   DrainCommand drain(c, agent);
-  EXPECT_SOON(drain.Ended(MoverState::kDone), 1min);
-  EXPECT_NOW(StrContains(
-      drain.output,
-      "warning: the agent's services are killed without being moved"));
+  REQUIRE_SOON(drain.outcome.has_value(), 1min);
+  EXPECT_NOW(StrContains(drain.outcome->status().message(), "--now kills"));
+  EXPECT_NOW(CountOn(c, agent) == 2);
 }
 
 SCENARIO(Drain, ItWaitsForAMarathonWithoutALeader) {
@@ -149,7 +147,7 @@ SCENARIO(Drain, ItWaitsForAMarathonWithoutALeader) {
   world.RunFor(15s);
   instances[0]->Restart();
   EXPECT_SOON(drain.Ended(MoverState::kDone), 2min);
-  EXPECT_NOW(!StrContains(drain.output, "without being moved"));
+  EXPECT_NOW(CountOn(c, agent) == 0);
 }
 
 SCENARIO(Drain, AnInterruptedDrainSaysWhatLacksRoomAndCanBeRepeated) {
@@ -377,7 +375,7 @@ SCENARIO(StoredDrain, AMarathonThatIsAwayCausesNoKill) {
   sim::AgentNode& agent = CrowdOneAgent(world, c, "'instances': 2");
   c.on_change = [&] { EXPECT_NOW(c.Count("/web") >= 2); };
   for (auto* instance : c.marathon.instances()) instance->Kill();
-  RequestDrain(world, c, agent, ", 'require_marathon': true");
+  RequestDrain(world, c, agent);
   EXPECT_NOW(StrContains(AwaitDrainEnd(world, c).error(), "does not answer"));
   EXPECT_NOW(DrainStateOf(c, agent.id()) == "ACTIVE");
 
@@ -402,16 +400,17 @@ bool DrainsMention(MarathonCluster& c, absl::string_view text) {
                      text);
 }
 
-SCENARIO(StoredDrain, AMarathonThatIsGoneCausesAWarning) {
+SCENARIO(StoredDrain, AMarathonThatIsGoneIsPassedOverOnlyOnRequest) {
   MarathonCluster c(world, 2);
   sim::AgentNode& agent = CrowdOneAgent(world, c, "'instances': 2");
+  sim::AgentNode& empty = *c.cluster.agents()[1];
   for (auto* instance : c.marathon.instances()) instance->Kill();
-  RequestDrain(world, c, *c.cluster.agents()[1], ", 'mark_gone': true");
+  RequestDrain(world, c, empty, ", 'mark_gone': true");
+  EXPECT_NOW(StrContains(AwaitDrainEnd(world, c).error(), "--leave_volumes"));
+  RequestDrain(world, c, empty, ", 'mark_gone': true, 'leave_volumes': true");
   EXPECT_NOW(AwaitDrainEnd(world, c).state() == HostOperation::SUCCEEDED);
-  EXPECT_NOW(DrainsMention(c, "does not list the agent's volumes"));
-  RequestDrain(world, c, agent);
+  RequestDrain(world, c, agent, ", 'now': true");
   EXPECT_SOON(c.Count("/web") == 0, 1min);
-  EXPECT_NOW(DrainsMention(c, "killed without being moved"));
 }
 
 // Compose's default order of an update.

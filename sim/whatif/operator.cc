@@ -147,8 +147,7 @@ Operator::Result Operator::Do(const Event::Drain& event) {
   for (SimulatedCluster::Agent* agent : *agents) {
     if (std::exchange(agent->drained, true)) continue;
     const json::Value::Object body = {
-        {"agent", json::Value(agent->seed.fields->id)},
-        {"require_marathon", json::Value(true)}};
+        {"agent", json::Value(agent->seed.fields->id)}};
     ASSIGN_OR_RETURN(const auto operation,
                      client::DecodeText<client::Operation>(cluster_.CallMaster(
                          {.method = "POST",

@@ -40,18 +40,11 @@ ServiceMover::Outcome RunMover(Session& session, Session::Client* marathon,
 }
 
 // Returns only if the remaining tasks may be killed.
-void MoveServices(Session& session, ServiceMover::Options options,
-                  bool require_marathon) {
+void MoveServices(Session& session, const ServiceMover::Options& options) {
   using State = ServiceMover::Outcome::State;
   ServiceMover::Outcome outcome = RunMover(session, nullptr, options);
-  if (outcome.state == State::kNeedsMarathon) {
-    options.marathon_is_optional = !require_marathon;
-    outcome = RunMover(session,
-                       session.servers().chosen && !require_marathon
-                           ? session.FindMarathon()
-                           : &session.marathon(),
-                       options);
-  }
+  if (outcome.state == State::kNeedsMarathon)
+    outcome = RunMover(session, &session.marathon(), options);
   if (outcome.state == State::kDone) return;
   session.Fail(
       absl::StrCat(
@@ -77,15 +70,6 @@ std::vector<client::VolumeRecord> RecordedVolumes(Session& session,
   auto volumes = VolumesOnAgent(session, agent_id);
   if (volumes.ok()) return *std::move(volumes);
   if (absl::IsNotFound(volumes.status())) return {};
-  // Retiring an agent needs only the masters, and deletes nothing on its disk.
-  if (client::NobodyListens(volumes.status()) ||
-      client::IsDenied(volumes.status())) {
-    session.Note(absl::StrCat(
-        "Marathon does not list the agent's volumes, so look into its "
-        "WORK_DIR/volumes before you give up the disk: ",
-        volumes.status().message()));
-    return {};
-  }
   session.Fail(
       absl::StrCat("cannot ask Marathon for the agent's volumes; "
                    "--leave_volumes skips that: ",
@@ -218,14 +202,12 @@ void RequireNoVolumes(Session& session, const std::string& agent_id) {
 std::string DrainFromClient(Session& session, DrainFlags flags) {
   DrainClient::Options& options = flags.client;
   if (flags.move_volumes) MoveVolumesOff(session, options.agent, flags.wait);
-  if (options.mark_gone && flags.require_marathon && !flags.leave_volumes)
-    session.Check(VolumesOnAgent(session, options.agent));
   if (options.mark_gone)
     options.action =
         PlanRetirement(session, options.agent, flags.now, flags.leave_volumes);
   if (!flags.now && options.action == DrainClient::Action::kDrain)
-    MoveServices(session, {options.agent, options.max_grace_period, flags.wait},
-                 flags.require_marathon);
+    MoveServices(session,
+                 {options.agent, options.max_grace_period, flags.wait});
   if (!flags.kill) options.action = DrainClient::Action::kDeactivate;
   return ChangeAgent(session, options);
 }

@@ -20,7 +20,6 @@ struct DrainFlags {
   bool kill = true;
   bool leave_volumes = false;
   bool move_volumes = false;
-  bool require_marathon = false;
 };
 
 // Both return the last report on the agent.

@@ -25,9 +25,10 @@ Moves the services off HOST. It gives the host nothing new, replaces its
 instances on other hosts as an upgrade would, waits for its running jobs, and
 then kills what is left, such as instances with volumes. The masters do the
 work, so it goes on if the command is interrupted; see 'mesos operations'. It
-exits with 3 if it has stopped a service for which no other host has room. HOST
-is a name, or an id from 'mesos agents'. Without HOST, lists the hosts that are
-not active and the machines of the maintenance schedule.
+refuses while Marathon is down, and exits with 3 if it has stopped a service for
+which no other host has room. HOST is a name, or an id from 'mesos agents'.
+Without HOST, lists the hosts that are not active and the machines of the
+maintenance schedule.
 
   --now             kill all instances at once, without moving any
   --max-grace-period=TIME
@@ -39,9 +40,6 @@ not active and the machines of the maintenance schedule.
   --move-volumes    first move its volumes, with their services, to other hosts
   --leave-volumes   let --mark-gone go on although the host has volumes; their
                     services stay down
-  --require-marathon
-                    refuse if Marathon is down, instead of going on with a
-                    warning after 30 s; a cluster of 'mesos init' always does
   --detach          return after the moves, as soon as the kills have begun
   --no-kill         stop after the moves; what is left keeps running
   --deactivate      only keep new instances away; the host's own keep running
@@ -81,7 +79,8 @@ json::Value::Object DrainBody(const DrainFlags& flags) {
       {"mark_gone", json::Value(flags.client.mark_gone)},
       {"move_volumes", json::Value(flags.move_volumes)},
       {"leave_volumes", json::Value(flags.leave_volumes)},
-      {"require_marathon", json::Value(flags.require_marathon)}};
+      // Otherwise a master of release 3.5 may go on without Marathon.
+      {"require_marathon", json::Value(true)}};
   if (const auto& period = flags.client.max_grace_period) {
     body["max_grace_period_seconds"] =
         json::Value(std::chrono::duration<double>(*period).count());
@@ -171,8 +170,8 @@ void EmptyAgent(Session& session, const std::string& agent_id,
 
 void Drain(Session& session) {
   DrainFlags flags;
-  auto& [options, wait, now, kill, leave_volumes, move_volumes,
-         require_marathon] = flags;
+  auto& [options, wait, now, kill, leave_volumes, move_volumes] = flags;
+  bool require_marathon = true;  // It is accepted, and has no effect.
   bool detach = false, deactivate = false, reactivate = false;
   session.AddFlag(&kill, "kill");
   session.AddFlag(&now, "now");
@@ -187,8 +186,7 @@ void Drain(Session& session) {
   session.AddFlag(&reactivate, "reactivate");
   const std::vector<std::string> words = session.Parse({kDrainUsage, 0, 1});
   const bool tunes = now || options.max_grace_period || wait ||
-                     options.mark_gone || detach || move_volumes ||
-                     require_marathon || !kill;
+                     options.mark_gone || detach || move_volumes || !kill;
   if (deactivate + reactivate + tunes > 1) {
     session.FailUsage("--deactivate and --reactivate take no other drain flag");
   }

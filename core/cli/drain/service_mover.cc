@@ -133,18 +133,12 @@ void ServiceMover::OnReport(const absl::StatusOr<std::string>& body) {
         "the schedule before draining it"));
   }
   // Marathon is asked first, so that nothing changes if it refuses.
-  MayRunServices(agent_) && !without_marathon_ ? AskMarathon("GET")
-                                               : Advance({});
+  MayRunServices(agent_) ? AskMarathon("GET") : Advance({});
 }
 
 void ServiceMover::AskMarathon(const std::string& method) {
-  if (marathon_ == nullptr) {
-    if (options_.marathon_is_optional) {
-      return GoOnWithoutMarathon(
-          "the address of Marathon is not known; name it with --marathon");
-    }
+  if (marathon_ == nullptr)
     return callbacks_.on_done(Outcome{Outcome::State::kNeedsMarathon});
-  }
   // Both requests may be repeated, so each Marathon instance is tried.
   marathon_->Read({.method = method, .target = DrainTarget(options_.agent)},
                   [this](const absl::StatusOr<json::Value>& body) {
@@ -158,31 +152,12 @@ void ServiceMover::AskMarathon(const std::string& method) {
 }
 
 void ServiceMover::OnMarathonError(const absl::Status& error) {
-  if (options_.marathon_is_optional && !marathon_answered_) {
-    if (client::HttpStatusOf(error) == 404) {
-      return GoOnWithoutMarathon(
-          "this release of Marathon cannot move instances");
-    }
-    if (absl::IsUnavailable(error)) {
-      const io::Duration patience =
-          client::NobodyListens(error) ? kMarathonPatience : kFailoverPatience;
-      if (clock_.Now() - start_ >= patience)
-        return GoOnWithoutMarathon(error.message());
-      Show(
-          {"waiting for Marathon; unless it answers, the agent's services are "
-           "killed"});
-      return PollLater();
-    }
+  if (!marathon_answered_ && absl::IsUnavailable(error) &&
+      clock_.Now() - start_ < kFailoverPatience) {
+    Show({"waiting for Marathon"});
+    return PollLater();
   }
   OnError(CannotMove(error), "Marathon", marathon_answered_);
-}
-
-void ServiceMover::GoOnWithoutMarathon(absl::string_view cause) {
-  without_marathon_ = true;
-  Show({absl::StrCat(
-      "warning: the agent's services are killed without being moved first: ",
-      cause)});
-  Advance({});
 }
 
 void ServiceMover::Advance(const client::ServiceDrain& services) {
@@ -216,8 +191,7 @@ void ServiceMover::FinishOrPoll(const client::ServiceDrain& services) {
                      " to end; --max-grace-period limits the wait"));
   }
   const bool waits = !lines.empty();
-  const Lines stuck =
-      without_marathon_ ? Lines() : DescribeOtherMarathons(agent_, services);
+  const Lines stuck = DescribeOtherMarathons(agent_, services);
   std::ranges::copy(stuck, std::back_inserter(lines));
   std::ranges::move(ResidentLines(services), std::back_inserter(lines));
   Show(std::move(lines));

@@ -37,10 +37,6 @@ class ServiceMover {
     std::optional<io::Duration> run_limit;
     // How long to wait in all. Zero only starts the moves.
     std::optional<io::Duration> limit;
-    // If no Marathon can move the services, warns and leaves them to be killed.
-    // A Marathon that refuses the user, or fails during the moves, is still an
-    // error.
-    bool marathon_is_optional = false;
   };
 
   struct Outcome {
@@ -60,9 +56,6 @@ class ServiceMover {
     std::function<void(const absl::StatusOr<Outcome>&)> on_done;
   };
 
-  // How long an optional Marathon has for its first answer, such as to restart.
-  static constexpr io::Duration kMarathonPatience = std::chrono::seconds(5);
-
   // The first three outlive the mover. `marathon` is asked only if the agent
   // may run its tasks; it may be null.
   ServiceMover(io::Clock& clock, LeaderClient& leader,
@@ -76,7 +69,6 @@ class ServiceMover {
   // `services` is Marathon's answer; empty if it was not asked.
   void Advance(const client::ServiceDrain& services);
   void OnMarathonError(const absl::Status& error);
-  void GoOnWithoutMarathon(absl::string_view cause);
   void Deactivate();
   void FinishOrPoll(const client::ServiceDrain& services);
   // Polls again if `server` has answered before and is only unavailable.
@@ -93,7 +85,6 @@ class ServiceMover {
   const io::Instant start_;
   client::AgentDrain agent_;  // The agent's element in the last report.
   bool deactivated_ = false;  // A report has shown that.
-  bool without_marathon_ = false;
   std::optional<io::Instant> master_answered_;
   std::optional<io::Instant> marathon_answered_;
   std::vector<std::string> shown_;

@@ -147,7 +147,15 @@ HostStep::Result HostStep::Check() {
   RETURN_IF_ERROR(reports.status());
   if (!AwaitReports(*reports)) {
     if (elapsed() < kMarathonPatience) return false;
-    RETURN_IF_ERROR(ExcuseAbsent(asked, movers, *reports));
+    return client::Because(
+        client::kUnavailableCode,
+        absl::FailedPreconditionError(absl::StrCat(
+            reports->silent,
+            " does not answer, so nothing was changed; start it, or ",
+            movers.empty()
+                ? "add --leave_volumes to go on without knowing the host's "
+                  "volumes"
+                : "kill the agent's services with 'mesos drain --now'")));
   }
   for (const auto& [id, report] : reports->by_framework) {
     if (!movers.contains(id)) continue;
@@ -162,45 +170,13 @@ HostStep::Result HostStep::Check() {
   }
   if (guards_volumes && !request().move_volumes())
     RETURN_IF_ERROR(CheckNoVolumes(context_, operation_, *reports));
-  if (guards_volumes && (asked.empty() || !reports->silent.empty())) {
+  if (guards_volumes && asked.empty()) {
     Note(
         "Marathon does not list the agent's volumes, because it is not "
         "connected; look into WORK_DIR/volumes before you give up the disk");
   }
-  if (std::ranges::find_first_of(movers, operation_.absent_marathons()) !=
-      movers.end()) {
-    Note(
-        "warning: the agent's services are killed without being moved first: " +
-        reports->silent + " does not answer");
-  }
   PlanSteps(context_, operation_);
   return true;
-}
-
-// A framework stays registered for its failover timeout, even if it is gone for
-// good. That cannot be so on joined hosts, where each master has a Marathon.
-absl::Status HostStep::ExcuseAbsent(const std::set<std::string>& asked,
-                                    const std::set<std::string>& movers,
-                                    const MarathonPoll::Reports& reports) {
-  const bool required = request().require_marathon() ||
-                        request().move_volumes() ||
-                        !context_.registry->state().hosts().empty();
-  for (const std::string& id : asked) {
-    if (reports.by_framework.contains(id)) continue;
-    if (required || context_.cluster.FindFramework(id)->connected()) {
-      return client::Because(
-          client::kUnavailableCode,
-          absl::FailedPreconditionError(absl::StrCat(
-              reports.silent,
-              " does not answer, so nothing was changed; start it, or ",
-              movers.empty()
-                  ? "add --leave_volumes to go on without knowing the host's "
-                    "volumes"
-                  : "kill the agent's services with 'mesos drain --now'")));
-    }
-    operation_.add_absent_marathons(id);
-  }
-  return absl::OkStatus();
 }
 
 HostStep::Result HostStep::MoveVolumes() {

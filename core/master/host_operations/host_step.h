@@ -94,10 +94,6 @@ class HostStep {
   bool AwaitReports(const MarathonPoll::Reports& reports);
   // Adds a line to `waiting_` unless the agents are connected.
   void AwaitAgents();
-  // Fails unless the operation may go on without the silent ones of `asked`.
-  absl::Status ExcuseAbsent(const std::set<std::string>& asked,
-                            const std::set<std::string>& movers,
-                            const MarathonPoll::Reports& reports);
   void RememberApps(const std::string& marathon,
                     const wire::EvacuationReport& report);
   void Note(const std::string& text, bool left_down = false);

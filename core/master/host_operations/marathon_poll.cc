@@ -62,9 +62,6 @@ absl::StatusOr<MarathonPoll::Reports> MarathonPoll::Ask(
   Reports reports;
   for (const std::string& id : framework_ids) {
     Framework& framework = *context_.cluster.FindFramework(id);
-    if (!framework.connected() &&
-        std::ranges::count(operation.absent_marathons(), id) > 0)
-      continue;
     const std::string name = absl::StrCat("Marathon (framework ", id, ")");
     if (!AnswersEvacuations(framework)) {
       return absl::UnimplementedError(

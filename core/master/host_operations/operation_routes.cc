@@ -32,6 +32,7 @@ constexpr struct Switch {
     {"move_volumes", &Options::set_move_volumes},
     {"leave_volumes", &Options::set_leave_volumes},
     {"dead", &Options::set_dead},
+    // Only a master of release 3.5 reads this one.
     {"require_marathon", &Options::set_require_marathon},
 };
 
@@ -248,8 +249,8 @@ void AddHostOperationRoutes(Dispatch& dispatch, Maintenance& maintenance,
       {"POST", "/maintenance/drains", Scope::kLeader,
        "Starts a stored operation. The body is a JSON object with `agent` for "
        "`mesos drain`, or a host's name in `leave` for `mesos leave`. The "
-       "flags `now`, `kill`, `mark_gone`, `move_volumes`, `leave_volumes`, "
-       "`require_marathon` and `dead` are booleans, and "
+       "flags `now`, `kill`, `mark_gone`, `move_volumes`, `leave_volumes` "
+       "and `dead` are booleans, and "
        "`max_grace_period_seconds` is a number."},
       std::bind_front(StartOperation, std::ref(context), std::ref(operations)));
   dispatch.AddRoute({"DELETE", "/maintenance/drains", Scope::kLeader,
