@@ -38,6 +38,7 @@ table ip $TABLE {
   set serving { type ipv4_addr; }
   set withdrawn { type ipv4_addr; }
   set no_metadata { type ipv4_addr; }
+  set wants_metadata { type ipv4_addr; flags dynamic,timeout; timeout 10m; size 65535; }
   set refused { type ipv4_addr; }
   set called { type ipv4_addr; flags dynamic,timeout; timeout 30s; size 65535; }
   set interfaces { type ifname; }
@@ -124,6 +125,7 @@ table ip $TABLE {
   }
   chain sending {
     type filter hook forward priority filter - 2;
+    ip daddr { 169.254.0.0/16, $OTHER_METADATA } ip saddr @no_metadata th dport != 53 update @wants_metadata { ip saddr }
     ip daddr 169.254.0.0/16 ip saddr @no_metadata th dport != 53 reject
     ip daddr { $OTHER_METADATA } ip saddr @no_metadata th dport != 53 reject comment "Alibaba and Azure"
     ip saddr $SUBNET ip daddr $RANGE meta mark set ip saddr map @marks

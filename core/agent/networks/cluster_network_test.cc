@@ -152,6 +152,9 @@ TEST(MetadataTest, OnlyMarkedTasksAreKeptFromIt) {
   for (const io::HostCall& call : plan.TakeAll(config)) text += call.input;
   EXPECT_THAT(text, HasSubstr("ip daddr 169.254.0.0/16 ip saddr @no_metadata "
                               "th dport != 53 reject"));
+  // The attempt is recorded before it is rejected.
+  EXPECT_LT(text.find("update @wants_metadata"),
+            text.find("th dport != 53 reject"));
   EXPECT_THAT(text, HasSubstr("quorate_t no_metadata { 10.8.1.2 }"));
   EXPECT_THAT(text, testing::Not(HasSubstr("no_metadata { 10.8.1.3 }")));
   EXPECT_TRUE(plan.KeepFromMetadata("a", {}));

@@ -48,6 +48,11 @@ bool IsKeptFromMetadata(const NetworkPlan& plan) {
                             &mesos::v1::Label::key) > 0;
 }
 
+std::string ExecutorOfSandbox(absl::string_view sandbox) {
+  sandbox = sandbox.substr(0, sandbox.rfind("/runs/"));
+  return std::string(sandbox.substr(sandbox.rfind('/') + 1));
+}
+
 std::vector<overlay::Address> Ipv4AddressesAmong(
     const std::vector<std::string>& texts) {
   std::vector<overlay::Address> addresses;
@@ -277,7 +282,8 @@ absl::Status NetworkStep::AddNamespace(const Launch& launch,
     }
   }
   if (overlay_ != nullptr && IsKeptFromMetadata(plan)) {
-    overlay_->KeepFromMetadata(id, Ipv4AddressesAmong(added.addresses));
+    overlay_->KeepFromMetadata(id, Ipv4AddressesAmong(added.addresses),
+                               ExecutorOfSandbox(added.sandbox));
     overlay_->GuardBridgePorts(id, BridgePortsOf(record));
   }
   return absl::OkStatus();

@@ -2,7 +2,11 @@
 
 #include <glog/logging.h>
 
+#include <tuple>
+
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 
 namespace quorate::agent {
 
@@ -30,6 +34,13 @@ void FirewallWatch::Look() {
       [this](const absl::StatusOr<std::string>& output) {
         std::string found = output.value_or(absl::StrCat(
             "cannot check the firewall: ", output.status().message()));
+        wants_metadata_.clear();
+        if (absl::string_view rest = found;
+            absl::ConsumePrefix(&rest, "metadata ")) {
+          std::tie(wants_metadata_, found) =
+              std::pair<std::string, std::string>(
+                  absl::StrSplit(rest, absl::MaxSplits('\n', 1)));
+        }
         LOG_IF(ERROR, !found.empty() && found != obstacle_) << found;
         obstacle_ = std::move(found);
         Start();

@@ -36,6 +36,9 @@ class FirewallWatch {
   void Start();
   // A sentence with the remedy, or "".
   const std::string& obstacle() const { return obstacle_; }
+  // The address of a container that was lately refused the metadata service, or
+  // "".
+  const std::string& wants_metadata() const { return wants_metadata_; }
 
  private:
   void Look();
@@ -48,6 +51,7 @@ class FirewallWatch {
   uint32_t generation_ = 0;
   io::Instant due_ = io::Instant::min();
   std::string obstacle_;
+  std::string wants_metadata_;
   std::unique_ptr<io::Job> job_;
   std::unique_ptr<io::Job> change_;
   io::Timer timer_;

@@ -130,7 +130,10 @@ void OverlayMember::RestrictPorts(const std::string& id,
 }
 
 void OverlayMember::KeepFromMetadata(const std::string& id,
-                                     std::vector<overlay::Address> addresses) {
+                                     std::vector<overlay::Address> addresses,
+                                     const std::string& executor_id) {
+  for (const overlay::Address address : addresses)
+    kept_executors_[overlay::AddressText(address)] = executor_id;
   if (plan_.KeepFromMetadata(id, std::move(addresses)) && updater_.configured())
     updater_.Update(nullptr);
 }
@@ -248,6 +251,19 @@ void OverlayMember::Disconnect(const std::string& id,
   updater_.Update([done = std::move(done)](const absl::Status&) { done(); });
 }
 
+std::string OverlayMember::FirewallProblem() const {
+  const std::string& obstacle = firewall_.obstacle();
+  const auto executor = kept_executors_.find(firewall_.wants_metadata());
+  if (executor == kept_executors_.end() ||
+      (!obstacle.empty() && !obstacle.starts_with("warning: ")))
+    return obstacle;
+  return absl::StrCat(
+      "warning: the task ", executor->second,
+      " was refused the cloud's metadata service; if it may have the host's "
+      "cloud credentials, give its team the privilege cloud_metadata, and "
+      "restart it");
+}
+
 overlay::Report OverlayMember::Describe() const {
   overlay::Report report;
   report.set_subnet(plan_.table()[plan_.self()].host().subnet());
@@ -257,7 +273,8 @@ overlay::Report OverlayMember::Describe() const {
     if (keys.insert(KeyOf(membership)).second)
       *report.add_memberships() = membership;
   }
-  if (!firewall_.obstacle().empty()) report.set_problem(firewall_.obstacle());
+  const std::string of_firewall = FirewallProblem();
+  if (!of_firewall.empty()) report.set_problem(of_firewall);
   peers_.AddTo(report);
   // The master takes a report without an obstacle for consent.
   report.set_encryption_obstacle(
@@ -274,9 +291,8 @@ overlay::Report OverlayMember::Describe() const {
     report.set_problem(std::string(updater_.problem().message()));
   if (report.has_problem()) {
     // The first word of the script's output is its severity.
-    report.set_problem_is_warning(
-        report.problem() == firewall_.obstacle() &&
-        firewall_.obstacle().starts_with("warning: "));
+    report.set_problem_is_warning(report.problem() == of_firewall &&
+                                  of_firewall.starts_with("warning: "));
   }
   return report;
 }

@@ -71,9 +71,11 @@ class OverlayMember {
   void SetServing(const std::string& id, bool serving);
   // Replaces those of a container, which may be on any network.
   void RestrictPorts(const std::string& id, overlay::RestrictedPorts ports);
-  // The same for the addresses that must not reach the metadata service.
+  // The same for the addresses that must not reach the metadata service. A
+  // warning names `executor_id` if one of them tries.
   void KeepFromMetadata(const std::string& id,
-                        std::vector<overlay::Address> addresses);
+                        std::vector<overlay::Address> addresses,
+                        const std::string& executor_id = "");
   void GuardBridgePorts(const std::string& id, overlay::BridgePorts ports);
   // Calls `done` when the host has all changes, or at once without a network.
   void AwaitRules(Done done);
@@ -99,6 +101,8 @@ class OverlayMember {
   void UpdateHost();
   void TryEncryption();
   void Decide(const std::string& id, const std::string& refusal);
+  // The firewall's obstacle, or else the most useful warning, or "".
+  std::string FirewallProblem() const;
   overlay::Report Describe() const;
   void Report(bool needs_table);
   void ReportChanges();
@@ -114,6 +118,9 @@ class OverlayMember {
   HostUpdater updater_;
   PeerWatch peers_;
   FirewallWatch firewall_;
+  // The last executor that was kept from the metadata service at each address.
+  // An entry outlasts its container, which may crash for want of credentials.
+  std::map<std::string, std::string> kept_executors_;
   bool withdrawn_ = false;
   // These are in use while encryption is pending.
   std::optional<std::string> encryption_obstacle_;

@@ -488,6 +488,8 @@ firewall() {
     [ -n "$survivor" ] || : >reset.passed
   fi
   follow_udp_sockets
+  nft -n list set ip "$table" wants_metadata 2>/dev/null |
+    sed -n 's/.*elements = { \([0-9.]*\).*/metadata \1/p'
   if [ -n "$blocked" ]; then
     printf %s "the firewall blocks $blocked, which tasks need; $(remedy_for "$rules")"
   elif [ -n "$taken" ]; then

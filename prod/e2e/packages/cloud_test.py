@@ -117,6 +117,13 @@ class CloudTest(unittest.TestCase):
         self.assertRegex(self.host.run("nft list ruleset bridge"),
                          f'"veth.* != {self.kept_from_metadata()[0]} drop')
         self.assertNotIn("cloud credentials", self.mesos("status", status=None))
+        # The test sends nothing to that address, so it records the attempt.
+        table = re.search(r"table ip (quorate_\w+)",
+                          self.host.run("nft list tables"))[1]
+        self.host.run(f"nft add element ip {table} wants_metadata "
+                      f"{{ {self.kept_from_metadata()[0]} }}")
+        support.eventually(lambda: self.assertRegex(
+            self.mesos("status"), "task shop_web.* privilege cloud_metadata"))
         self.mesos("scale /shop/web 0")
         support.eventually(lambda: self.assertFalse(self.kept_from_metadata()))
 
