@@ -48,6 +48,7 @@ void AppSummary::Read(const Field& in) {
   in.Optional("verdict", verdict);
   in.Optional("codes", codes);
   in.Optional("queueCause", queue_cause);
+  in.Optional("hasWorked", has_worked);
   in.Optional("suspectedTaskIds", suspected_task_ids);
   in.Optional("lastTaskFailure", last_failure);
 }

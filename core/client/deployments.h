@@ -74,6 +74,9 @@ struct AppSummary {
   std::optional<ServiceVerdict> verdict = {};
   std::vector<std::string> codes = {};  // One for each of `warnings`.
   std::string queue_cause = {};
+  // Whether a Compose service has served with its present definition. Releases
+  // before 4.0 do not say.
+  std::optional<bool> has_worked = {};
 
   void Read(const Field& in);
 };

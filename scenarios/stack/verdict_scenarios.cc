@@ -62,6 +62,11 @@ SCENARIO(Readiness, AReplicaThatNeedsItsPredecessorsLockIsToldToStopFirst) {
   };
   s.Expect(s.Run(keys(1), {80}), true, "succeeded");
   const StallInstance& first = s.stack.instances.history().back();
+  // The simulated user waits only while some instance starts or ends.
+  s.stack.mesos.files["/clock/compose.yaml"] =
+      "services: {tick: {image: registry.test/b:1, restart: always}}";
+  s.stack.product.remote.images["registry.test/b:1"].command = "sleep 30";
+  s.Expect(s.stack.mesos.Run("deploy /clock"), true, "succeeded");
   const sim::stack::Exit failed = s.Run(keys(2), {});
   s.Expect(failed, false, "the rollback succeeded");
   s.Expect(failed, false, "set update_config.order to stop-first");
@@ -241,8 +246,12 @@ SCENARIO(Routes, ADeploymentFailsUnlessALoadBalancerConnects) {
   balancer.reaches = [](const auto&) { return false; };
   s.Expect(s.Run(keys + "[A=1]", {80}), false, fault);
   s.Expect(s.stack.mesos.Run("status"), false, fault);
-  s.Expect(s.stack.mesos.Run("scale /stall/web 2"), true,
-           "warning: /stall/web: 2 of 2 running; it listens");
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    const sim::stack::Exit scaled = s.stack.mesos.Run("scale /stall/web 2");
+    s.Expect(scaled, false, "/stall/web: 2 of 2 running; it listens");
+    s.Require(scaled.code == 3, "a failed verdict has the status 3");
+  }
+  s.Expect(s.stack.mesos.Run("scale /stall/web 3 --no-verify"), true, fault);
   s.Expect(s.stack.mesos.Run("scale /stall/web 1"), true, fault);
   balancer.Kill();
   balancer.Restart();
@@ -545,6 +554,42 @@ SCENARIO(Readiness, APortOnDemandIsNotAwaited) {
   s.Expect(upgrade, true, "succeeded");
   s.Require(!absl::StrContains(upgrade.output, "30003"),
             "nothing names that port");
+}
+
+struct CalmKiosk {
+  explicit CalmKiosk(sim::World& world)
+      : plan(sim::stack::CalmStackPlan(3, 1)), stack(world, plan) {
+    stack.instances.on_started = stack.instances.on_ended = [](const auto&) {};
+  }
+
+  bool Does(const std::string& line) { return kiosk.Run(line).status.ok(); }
+
+  const sim::Plan plan;
+  sim::stack::Stack stack;
+  sim::stack::Kiosk kiosk{stack};
+};
+
+SCENARIO(ExitStatus, ASideServiceFailsOtherChangesOnlyIfItHasNeverWorked) {
+  CalmKiosk s(world);
+  const auto deploy = [&](const char* tool, int release) {
+    return s.kiosk.Deploy(
+        s.kiosk.Service("tool", tool, "restart: 'no'") +
+        s.kiosk.Service("web", s.kiosk.kForever,
+                        absl::StrCat("environment: [N=", release, "]")));
+  };
+  constexpr char kFailsLater[] = "sleep 60; exit 1";
+  REQUIRE_NOW(deploy(kFailsLater, 1).code == 0);
+  world.RunFor(2min);
+  const sim::stack::Exit upgrade = deploy(kFailsLater, 2);
+  EXPECT_NOW(upgrade.code == 0);
+  EXPECT_NOW(absl::StrContains(upgrade.output, "warning: /kiosk/tool"));
+  EXPECT_NOW(s.Does("rollback kiosk"));
+  // This one changes nothing, and leaves the service down.
+  EXPECT_NOW(deploy(kFailsLater, 1).code == 3);
+
+  REQUIRE_NOW(s.Does("down kiosk"));
+  REQUIRE_NOW(deploy("exit 1", 3).code == 3);
+  EXPECT_NOW(deploy("exit 1", 4).code == 3);
 }
 
 }  // namespace

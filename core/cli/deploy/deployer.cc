@@ -68,10 +68,23 @@ std::string ObstacleLine(const client::AppSummary& app) {
   return absl::StrCat(Printable(app.id), ": ", Printable(app.obstacle));
 }
 
-// A change such as scaling succeeds without mending an earlier fault.
+bool HasFailedVerdict(const client::AppSummary& app) {
+  return app.verdict && app.verdict->state == "failed";
+}
+
+// For an app that the command has not changed. A service that has worked, and
+// failed later, does not turn the success of other changes into a failure.
+bool IsNotInEffect(const client::AppSummary& app, bool has_changed_others) {
+  if (CannotRun(app) || app.outdated > 0) return true;
+  if (has_changed_others && app.has_worked.value_or(false)) return false;
+  return app.status == "Failed" ||
+         (app.unsettled > 0 && (!has_changed_others || app.has_worked));
+}
+
+// A change can succeed without mending an earlier fault.
 std::vector<std::string> WarningsWithFault(const client::AppSummary& app) {
   std::vector<std::string> lines = WarningLines(app);
-  if (app.verdict && app.verdict->state == "failed" && !app.reason.empty())
+  if (HasFailedVerdict(app) && !app.reason.empty())
     lines.push_back("warning: " + SummaryLine(app));
   return lines;
 }
@@ -115,6 +128,16 @@ bool IsOfInstances(const client::FieldChange& field) {
 
 bool ChangesInstances(const client::Change& change) {
   return std::ranges::any_of(change.fields, IsOfInstances);
+}
+
+bool AddsInstances(const client::DryRun& dry_run, const std::string& id) {
+  const auto change =
+      std::ranges::find(dry_run.changes, id, &client::Change::id);
+  return change != dry_run.changes.end() &&
+         std::ranges::any_of(change->fields, [](const auto& field) {
+           return IsOfInstances(field) &&
+                  field.after.AsInt() > field.before.AsInt();
+         });
 }
 
 bool ChangesDefinition(const client::Change& change) {
@@ -395,7 +418,8 @@ void Deployer::Inspect() {
 void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
   result_.apps = answer.apps;
   for (const client::AppSummary& app : answer.apps) {
-    if (IsInFile(app)) Warn(WarningLines(app));
+    if (IsInFile(app))
+      Warn(success_.empty() ? WarningLines(app) : WarningsWithFault(app));
   }
   // Another deployment may wait for the one that is held, and would never end.
   std::vector<client::AppSummary> apps = answer.apps;
@@ -409,14 +433,12 @@ void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
                           following_, " is running"));
       return options_.detach ? Finish(Kind::kSucceeded, "not waiting") : Poll();
     }
-    const absl::string_view status = app.status;
-    if (status.empty()) {
+    if (app.status.empty()) {
       const absl::Status error = client::NotUnderstood(
           client::AppList::kSubject, "an app's 'status' is missing");
       return Finish(Kind::kError, std::string(error.message()));
     }
-    if (status == "Failed" || CannotRun(app) || app.outdated > 0 ||
-        (app.unsettled > 0 && success_.empty())) {
+    if (IsNotInEffect(app, !success_.empty())) {
       return Finish(Kind::kFailed,
                     absl::StrCat("the definition is stored already, but is not "
                                  "in effect; correct it or restart the app: ",
@@ -424,6 +446,7 @@ void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
                     {client::kNotRunningCode, "app=" + app.id});
     }
   }
+  if (FailIfScaledInVain()) return;
   if (success_.empty()) {
     return Finish(Kind::kSucceeded, submitted_ ? "the deployment has ended"
                                                : "nothing to change");
@@ -570,12 +593,34 @@ void Deployer::Conclude(std::string message) {
         if (IsInFile(app) && !replaced.contains(app.id))
           Warn(WarningsWithFault(app));
       }
+      if (FailIfScaledInVain()) return;
     } else if (!absl::IsNotFound(answer.status())) {
       print_(absl::StrCat("could not ask for warnings: ",
                           answer.status().message()));
     }
     Finish(Kind::kSucceeded, message);
   });
+}
+
+// Scaling proves no definition, so its deployment succeeds although the service
+// does not serve. The number stays, because the fault is not in that number.
+bool Deployer::FailIfScaledInVain() {
+  if (!options_.verify || options_.dry_run) return false;
+  const bool repeats_scaling =
+      file_.method == "PATCH" && preview_.changes.empty();
+  for (const client::AppSummary& app : result_.apps) {
+    if (!IsInFile(app) || !HasFailedVerdict(app) ||
+        !app.deployment_id.empty() ||
+        !(repeats_scaling || AddsInstances(preview_, app.id)))
+      continue;
+    Finish(Kind::kFailed,
+           "the number of instances is stored, but the service does not "
+           "work: " +
+               SummaryLine(app),
+           {client::kNotRunningCode, "app=" + app.id});
+    return true;
+  }
+  return false;
 }
 
 std::string Deployer::WithIds(absl::string_view error) const {

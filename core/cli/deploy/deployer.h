@@ -128,6 +128,8 @@ class Deployer {
   void OnOutcome(const client::DeploymentProgress& outcome);
   // Prints the warnings of the file's stored apps, and then finishes.
   void Conclude(std::string message);
+  // Returns true if it has finished.
+  bool FailIfScaledInVain();
 
   // Names the apps of an array by their ids instead of their positions.
   std::string WithIds(absl::string_view error) const;

@@ -162,6 +162,7 @@ void PutVerdictOn(const Engine& engine, const Workload& workload,
   if (workload.deployment_id.empty()) verdict->time_left.reset();
   verdict->waived = workload.service_record.waived;
   PutVerdict(*verdict, out);
+  out.Put("hasWorked", !workload.service_record.unproven);
 }
 
 // Why queued instances wait, as far as commands give different advice.

@@ -1,5 +1,6 @@
 #include "prod/cmd/mesos/exec_command.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -32,7 +33,9 @@ user and with its environment. The exit status is that of COMMAND, 128 + N if
 signal N ended it, or 125 if it could not be run. Flags go before NAME. With
 --json, each line of the output is an object.
 
-  -i, --interactive passes standard input to the command
+Input from a file or a pipe goes to COMMAND, unless you give --no-interactive.
+
+  -i, --interactive also passes on the input from a terminal
   -t, --tty         gives the command a terminal
   -T                is -i without a terminal, as in Compose
   -u, --user=USER[:GROUP]
@@ -48,6 +51,15 @@ For operators of Mesos: NAME may also be an app, a pod or a task.
 )";
 
 constexpr int kExecError = 125;
+
+// A file that is partly read is the script that runs this command, or the input
+// of a loop around it.
+bool IsInputRedirected() {
+  struct stat input;
+  if (fstat(STDIN_FILENO, &input) != 0) return false;
+  if (S_ISREG(input.st_mode)) return lseek(STDIN_FILENO, 0, SEEK_CUR) == 0;
+  return S_ISFIFO(input.st_mode) || S_ISSOCK(input.st_mode);
+}
 
 // The flags and the streams that `exec` and `run` share.
 class UserCommand {
@@ -83,9 +95,11 @@ class UserCommand {
   absl::StatusOr<int> RunIn(const cli::TaskSummary& task, bool attaches) {
     const bool has_terminal =
         isatty(STDIN_FILENO) != 0 && isatty(STDOUT_FILENO) != 0;
+    const bool has_input =
+        interactive_.value_or(attaches || piped_ || IsInputRedirected());
     absl::StatusOr<int> code = remote_.Run(
         task, request_,
-        {.input = interactive_.value_or(attaches || piped_) ? STDIN_FILENO : -1,
+        {.input = has_input ? STDIN_FILENO : -1,
          .tty = !piped_ && tty_.value_or(attaches && has_terminal),
          .on_output = [this](auto to, auto bytes) { OnOutput(to, bytes); }});
     // The reader, such as `head`, has seen enough.

@@ -57,7 +57,8 @@ class CommandTest(TaskTest):
             self.mesos.run("exec -i web cat", stdin=data).stdout == data)
         self.mesos.run("exec -i web true", stdin=data)
         for flags, output in (("--interactive", b"a"), ("--no-tty -i", b"a"),
-                              ("--interactive=false", b""), ("-T", b"a")):
+                              ("--interactive=false", b""), ("-T", b"a"),
+                              ("--no-interactive", b""), ("", b"a")):
             self.assertEqual(self.mesos.run(f"exec {flags} web cat",
                                             stdin=b"a").stdout, output)
         for flags in ("--tty", "--tty=true", "-ti", "-t -i"):
@@ -73,6 +74,26 @@ class CommandTest(TaskTest):
         self.assertEqual(logs.stdout, b"out\n")
         self.assertTrue(logs.stderr.endswith(b" is TASK_RUNNING\nerr\n"),
                         logs.stderr)
+
+    def test_a_redirected_file_goes_to_the_command_unless_a_loop_reads_it(self):
+        self.start(task("rows.1", "touch up; sleep 100"))
+        await_true("the task runs", (self.sandbox("rows.1") / "up").exists)
+        rows = self.sandbox("rows.1") / "rows"
+        rows.write_text("one\ntwo\n")
+        for script, output in (
+                ('"$@" < "$0"', b"one\ntwo\n"),
+                ('while read row; do echo "<$row>"; "$@"; done < "$0"',
+                 b"<one>\n<two>\n")):
+            self.assertEqual(subprocess.run(
+                ["sh", "-c", script, rows, *self.mesos.argv("exec rows cat")],
+                check=True, stdout=subprocess.PIPE, timeout=60).stdout, output)
+
+    def test_an_open_pipe_does_not_outlast_the_command(self):
+        self.start(task("idle.1", "touch up; sleep 100"))
+        await_true("the task runs", (self.sandbox("idle.1") / "up").exists)
+        with subprocess.Popen(self.mesos.argv("exec idle true"),
+                              stdin=subprocess.PIPE) as command:
+            self.assertEqual(command.wait(timeout=60), 0)
 
     def test_choosing_the_task(self):
         run = self.start(task("job1", "seq 3"), task("job2", "true"))
