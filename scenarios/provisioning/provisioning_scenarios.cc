@@ -147,6 +147,28 @@ SCENARIO(Provisioning, SlowPullsAndFetchesAreShared) {
   EXPECT_SOON(site.Idle(), 60s);
 }
 
+SCENARIO(Provisioning, TheImageStoreDeletesOnlyItsOwnFiles) {
+  Site site(world);
+  site.agent.Kill();
+  const auto directories = {"images", "layers", "staging", "trash"};
+  for (const char* each : directories) {
+    REQUIRE_NOW(site.agent.files()
+                    .MakeDirectories(absl::StrCat(kStore, each, "/photos"), {})
+                    .ok());
+  }
+  site.agent.Restart();
+  site.cluster.AwaitRegistered(60s);
+  site.framework.Launch(WithImage(ScriptTask("a", "true"), kApp));
+  EXPECT_SOON(site.Finished("a"), 60s);
+  world.RunFor(10min);
+  EXPECT_NOW(site.Stored("layers") == 3);
+  for (const char* each : directories) {
+    EXPECT_NOW(site.agent.files()
+                   .Find(absl::StrCat(kStore, each, "/photos"), true)
+                   .ok());
+  }
+}
+
 // A launch takes as long as the slowest of its download, its pull and its
 // network. If one fails, the task does not wait for the others.
 SCENARIO(Provisioning, IndependentStepsRunSideBySide) {

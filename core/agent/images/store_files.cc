@@ -1,7 +1,9 @@
 #include "core/agent/images/store_files.h"
 
+#include <algorithm>
 #include <functional>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/disk_queue.h"
@@ -10,14 +12,32 @@
 namespace quorate::agent {
 namespace {
 
-// Applies `remove` to each entry of `directory` that is not in `keep`, and
-// makes that durable.
+// The names of layers, staged entries and images, and of the former two in the
+// trash.
+bool IsNameOfStore(std::string name) {
+  std::ranges::replace_if(name, absl::ascii_isxdigit, '0');
+  const std::string digest(64, '0');
+  const std::string uuid = "00000000-0000-0000-0000-000000000000";
+  return name == digest || name == uuid ||
+         name.starts_with(std::string(32, '0') + "-" + digest) ||
+         name == uuid + "-" + digest || name == uuid + "-" + uuid;
+}
+
+absl::StatusOr<std::vector<std::string>> ListStored(
+    io::Disk& disk, const std::string& directory) {
+  ASSIGN_OR_RETURN(std::vector<std::string> names, disk.List(directory));
+  std::erase_if(names, std::not_fn(IsNameOfStore));
+  return names;
+}
+
+// Applies `remove` to each of the store's entries in `directory` that is not in
+// `keep`, and makes that durable.
 absl::Status RemoveOthers(
     io::Disk& disk, const std::string& directory,
     const std::set<std::string>& keep,
     const std::function<absl::Status(const std::string& path,
                                      const std::string& name)>& remove) {
-  ASSIGN_OR_RETURN(const auto names, disk.List(directory));
+  ASSIGN_OR_RETURN(const auto names, ListStored(disk, directory));
   for (const std::string& name : names) {
     if (keep.contains(name)) continue;
     RETURN_IF_ERROR(remove(absl::StrCat(directory, "/", name), name));
@@ -43,7 +63,7 @@ absl::StatusOr<std::vector<StoredImage>> StoreFiles::Open(io::Disk& disk) {
     }
     lock_ = *std::move(lock);
   }
-  ASSIGN_OR_RETURN(const auto names, disk.List(root_ + "/images"));
+  ASSIGN_OR_RETURN(const auto names, ListStored(disk, root_ + "/images"));
   std::vector<StoredImage> images;
   for (const std::string& name : names) {
     absl::StatusOr<StoredImage> image = ReadImage(disk, name);
@@ -122,7 +142,7 @@ absl::Status StoreFiles::PruneDuringPulls(
 }
 
 absl::Status StoreFiles::EmptyTrash(io::Disk& disk) const {
-  ASSIGN_OR_RETURN(const auto names, disk.List(root_ + "/trash"));
+  ASSIGN_OR_RETURN(const auto names, ListStored(disk, root_ + "/trash"));
   // Prune may just have moved a layer here. That must be durable first.
   absl::Status status = disk.SyncDirectory(root_ + "/layers");
   if (!status.ok()) return status;

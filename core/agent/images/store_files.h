@@ -7,7 +7,8 @@
 //   staging/, trash/  unfinished additions and removals
 //
 // Invariants, also after a power loss: a directory in layers/ is complete, and
-// every layer of a record in images/ exists.
+// every layer of a record in images/ exists. An entry with any other form of
+// name is left alone, since the operator may have chosen a directory in use.
 //
 // All calls but the path accessors block, and must run on one work queue.
 
