@@ -20,7 +20,7 @@ export async function openBrowser() {
   });
   const page = await browser.newPage({
     viewport: { width: 1360, height: 900 },
-    timezoneId: "UTC",
+    timezoneId: process.env.QUORATE_TIME_ZONE ?? "UTC",
     locale: "en-US",
     reducedMotion: "reduce",
     // A secure test cluster has a certificate authority of its own.
@@ -34,7 +34,13 @@ export async function openBrowser() {
   }
   const errors = [];
   page.on("pageerror", (error) => errors.push(error.stack));
+  /** What to answer when the page asks before it is left, and how often it has asked. */
+  const leaving = { accepts: true, questions: 0 };
   page.on("dialog", (dialog) => {
+    if (dialog.type() === "beforeunload" || dialog.message().startsWith("Leave this page")) {
+      leaving.questions++;
+      return leaving.accepts ? dialog.accept() : dialog.dismiss();
+    }
     errors.push(`a script opened a dialog: ${dialog.message()}`);
     return dialog.dismiss();
   });
@@ -44,5 +50,5 @@ export async function openBrowser() {
       errors.push(message.text());
     }
   });
-  return { browser, page, errors };
+  return { browser, page, errors, leaving };
 }

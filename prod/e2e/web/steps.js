@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { openBrowser } from "./browser.js";
 
-export const { browser, page, errors } = await openBrowser();
+export const { browser, page, errors, leaving } = await openBrowser();
 
 export const main = page.locator("main");
 export const dialog = page.getByRole("dialog");
@@ -20,6 +20,24 @@ export const seeStatus = (text) => see(text, main.locator(".page-header .status"
 export const seeOutput = (text) => see(text, main.getByLabel("Content"));
 export const menu = page.getByRole("navigation", { name: "Main" });
 export const go = (section) => menu.getByText(section).click();
+
+export const group = (name) => main.getByRole("group", { name, exact });
+export const unfold = (title) => main.locator("summary").getByText(title).click();
+
+/** Adds a row to a list of the form, as its `number`th one. */
+export async function addRow(list, number, cells, button = "Add") {
+  await press(button, group(list));
+  for (const [name, text] of Object.entries(cells)) {
+    await fill(`${list}: ${name} ${number}`, "");
+    await page.keyboard.type(text);
+  }
+}
+
+export async function storedApp(marathon, id) {
+  const read = async (path) => (await page.request.get(`${marathon}v2/apps/${id}${path}`)).json();
+  const stored = await read(`/versions/${(await read("")).app.version}`);
+  return { ...stored, version: undefined, versionInfo: undefined };
+}
 
 /** The texts of the lines that *Logs* shows. */
 export const logLines = () => main.locator(".merged > div > span:last-child").allInnerTexts();
@@ -45,13 +63,14 @@ export async function confirm(button, inputs = {}, verb = button, within = main)
 
 const PHONE = { width: 390, height: 800 };
 
-/** With QUORATE_SCREENSHOTS, saves the page there at two widths, and checks that it fits both. */
+/** With QUORATE_SCREENSHOTS, saves the page there, narrow and dark, and wide. It must fit both. */
 export async function shoot(name) {
   const directory = process.env.QUORATE_SCREENSHOTS;
   if (!directory) return;
   await main.locator(".loading").first().waitFor({ state: "detached" });
   for (const size of [PHONE, page.viewportSize()]) {
     await page.setViewportSize(size);
+    await page.emulateMedia({ colorScheme: size === PHONE ? "dark" : "light" });
     await page.evaluate(
       () => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve))),
     );

@@ -5,7 +5,10 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { clusterWalks } from "./cluster_walks.js";
+import { demoWalks } from "./demo_walks.js";
+import { formWalks } from "./form_walks.js";
 import {
+  addRow,
   browser,
   card,
   confirm,
@@ -15,6 +18,7 @@ import {
   fill,
   follow,
   go,
+  group,
   main,
   page,
   press,
@@ -24,6 +28,8 @@ import {
   seeOutput,
   seeStatus,
   shoot,
+  storedApp,
+  unfold,
 } from "./steps.js";
 
 async function newApp(marathon, id, command) {
@@ -51,26 +57,10 @@ async function seeInvalid(label, message) {
   await see(message, page.locator(`[id="${await input.getAttribute("aria-describedby")}"]`));
 }
 
-const group = (name) => main.getByRole("group", { name, exact });
-const unfold = (title) => main.locator("summary").getByText(title).click();
-
-/** Adds a row to a list of the form, as its `number`th one. */
-async function addRow(list, number, cells, button = "Add") {
-  await press(button, group(list));
-  for (const [name, text] of Object.entries(cells)) {
-    await fill(`${list}: ${name} ${number}`, "");
-    await page.keyboard.type(text);
-  }
-}
-
-async function storedApp(marathon, id) {
-  const read = async (path) => (await page.request.get(`${marathon}v2/apps/${id}${path}`)).json();
-  const stored = await read(`/versions/${(await read("")).app.version}`);
-  return { ...stored, version: undefined, versionInfo: undefined };
-}
-
 const walks = {
   ...clusterWalks,
+  ...demoWalks,
+  ...formWalks,
 
   async tutorial({ marathon }) {
     await newApp(marathon, "hello", "echo hello; sleep 10");

@@ -132,7 +132,7 @@ export function askForOwnPassword(name: string): void {
 }
 
 /** Stands in for a page whose data an anonymous user never gets. */
-export function WithLogin({ title, children }: Children & { title: string }) {
+export function WithLogin({ title, children }: Partial<Children> & { title: string }) {
   if (useStore(session).principal) return <>{children}</>;
   return (
     <Page title={title}>

@@ -52,7 +52,8 @@ const idOf = (segments: string[]) => segments.join("/").replace(/^\/?/, "/");
 /** An ID is one encoded segment, as in "%2Fshop%2Fdb/edit", or is written out, as in "shop/db". */
 function apps(rest: string[]) {
   if (rest.length === 0) return <AppsPage />;
-  if (rest.length > 1 && rest.at(-1) === "edit") return <EditPage id={idOf(rest.slice(0, -1))} />;
+  const edited = rest.length > 1 && rest.at(-1) === "edit" && idOf(rest.slice(0, -1));
+  if (edited) return <EditPage key={edited} id={edited} />;
   return <AppPage id={idOf(rest)} />;
 }
 
@@ -106,11 +107,7 @@ export const SECTIONS = [
   section("events", HOME, ["Work", "tasks"], ([task]) => <EventsPage task={task} />),
   section("hosts", "master", ["Cluster", "agents"], hosts),
   section("volumes", "marathon", ["Cluster", "volumes", "Volumes, backups"], volumes),
-  section("secrets", "master", ["Cluster", "key"], () => (
-    <WithLogin title="Secrets">
-      <SecretsPage />
-    </WithLogin>
-  )),
+  section("secrets", "master", ["Cluster", "key"], () => <SecretsPage />),
   section("certificates", "marathon", ["Cluster", "lock"], () => <CertificatesPage />),
   section("users", "master", ["Cluster", "users"], () => (
     <WithLogin title="Users">

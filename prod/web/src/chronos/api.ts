@@ -41,7 +41,7 @@ export interface Job {
   mem?: number;
   disk?: number;
   container?: { image?: string };
-  environmentVariables?: { name: string; value: string }[];
+  environmentVariables?: { name: string; value?: string; secret?: string }[];
   constraints?: string[][];
   successCount?: number;
   errorCount?: number;

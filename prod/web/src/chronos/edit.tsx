@@ -10,6 +10,8 @@ import { fitsForm, FORM_FIELDS, JobForm } from "./form";
 const SHARED = { formFields: FORM_FIELDS, fitsForm, problemsOf };
 const JOBS = { label: "Jobs", href: href(["jobs"]) };
 const COUNTERS = /^(successCount|errorCount|errorsSinceLastSuccess|lastSuccess|lastError)$/;
+const definitionOf = (job: Job): Job =>
+  Object.fromEntries(Object.entries(job).filter(([key]) => !COUNTERS.test(key)));
 
 async function save(job: Job): Promise<void> {
   // Chronos would take a job without any trigger as one to run once, now.
@@ -34,15 +36,17 @@ async function create(job: Job): Promise<void> {
   await save(job);
 }
 
-/** Saves `edited`, which began as `opened`. */
+/** The job may have run or been changed since it was `opened`, so only the edits are applied. */
 async function update(opened: Job, edited: Job): Promise<void> {
   if (edited.name !== opened.name) {
     throw fieldError("name", "a job cannot be renamed; create another and delete this one");
   }
-  // The job may have been disabled or enabled since the page opened.
-  const { disabled } =
-    edited.disabled === opened.disabled ? await get<Job>(jobUrl(opened.name ?? "")) : edited;
-  await save({ ...edited, disabled });
+  const keys = Object.keys({ ...opened, ...edited }) as (keyof Job)[];
+  const edits = keys
+    .filter((key) => JSON.stringify(edited[key]) !== JSON.stringify(opened[key]))
+    .map((key) => [key, edited[key]] as const);
+  const current = definitionOf(await get<Job>(jobUrl(opened.name ?? "")));
+  await save({ ...current, ...Object.fromEntries(edits) });
 }
 
 export function NewJobPage() {
@@ -69,11 +73,11 @@ export function EditPage({ name }: { name: string }) {
         {(job) => (
           <Editor<Job>
             {...SHARED}
-            initial={Object.fromEntries(Object.entries(job).filter(([key]) => !COUNTERS.test(key)))}
+            initial={definitionOf(job)}
             form={(draft) => <JobForm draft={draft} />}
             verb="Save"
             cancel={jobLink(name)}
-            save={(edited) => update(job, edited)}
+            save={(edited) => update(definitionOf(job), edited)}
           />
         )}
       </When>

@@ -5,8 +5,9 @@ import * as format from "../lib/format";
 import { withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { Draft, DraftInput, Group } from "../ui/editor";
-import { Checkbox, Input, Tuples } from "../ui/fields";
+import { Checkbox, Input } from "../ui/fields";
 import { Tabs, Time } from "../ui/parts";
+import { Cell, replaceAt, Rows, Tuples } from "../ui/rows";
 import { API, Job, problemsOf } from "./api";
 
 export const FORM_FIELDS: (keyof Job)[] = [
@@ -78,9 +79,12 @@ function Trigger({ draft }: Props) {
   );
   // Looking at another kind of trigger must not lose this one.
   const known = useRef({ cron: "0 * * * *", schedule: "R//PT1H", parents: [] as string[] }).current;
+  // Each kind has its own time zone, since that of a cron job would move an interval's start.
+  const zones = useRef<Record<string, string | undefined>>({ cron: job.scheduleTimeZone }).current;
   const choose = (next: string) => {
     if (next === kind) return;
     setKind(next);
+    zones[kind] = job.scheduleTimeZone;
     if (job.cron) known.cron = job.cron;
     if (job.schedule) known.schedule = job.schedule;
     if (job.parents) known.parents = job.parents;
@@ -88,6 +92,7 @@ function Trigger({ draft }: Props) {
       cron: next === "cron" ? known.cron : undefined,
       schedule: next === "schedule" ? known.schedule : undefined,
       parents: next === "parents" ? known.parents : undefined,
+      scheduleTimeZone: zones[next],
     });
   };
   const schedule =
@@ -119,13 +124,14 @@ function Trigger({ draft }: Props) {
         />
       ) : (
         <>
-          <div class="wide schedule">
-            <DraftInput key={kind} draft={draft} {...schedule} code required />
+          <div key={kind} class="wide schedule">
+            <DraftInput draft={draft} {...schedule} code required />
             <DraftInput
               draft={draft}
               field="scheduleTimeZone"
               label="Time zone"
-              placeholder="UTC"
+              placeholder={kind === "cron" ? "UTC" : "That of the start"}
+              hint={kind === "cron" ? undefined : "It replaces the start's offset."}
             />
           </div>
           <Preview job={job} />
@@ -137,6 +143,14 @@ function Trigger({ draft }: Props) {
 
 function Environment({ draft }: Props) {
   const job = draft.value;
+  const variables = job.environmentVariables ?? [];
+  const change = (environmentVariables: typeof variables) => draft.change({ environmentVariables });
+  const cells = (variable: (typeof variables)[number], index: number): Cell[] =>
+    (["name", variable.secret === undefined ? "value" : "secret"] as const).map((key) => ({
+      name: format.sentence(key),
+      value: variable[key],
+      onChange: (text) => change(replaceAt(variables, index, { [key]: text })),
+    }));
   return (
     <>
       <Input
@@ -147,16 +161,17 @@ function Environment({ draft }: Props) {
         wide
         code
       />
-      <Tuples
+      <Rows
         label="Environment variables"
-        parts={["Name", "Value"]}
-        initial={(job.environmentVariables ?? []).map(({ name, value }) => [name, value])}
+        hint="For a secret, give its name, such as shop/db, and not its value."
+        rows={variables.map(cells)}
+        otherNames={[]}
         error={draft.error("environmentVariables")}
-        onChange={(rows) =>
-          draft.change({
-            environmentVariables: rows.map(([name = "", value = ""]) => ({ name, value })),
-          })
-        }
+        add={{
+          Variable: () => change([...variables, { name: "", value: "" }]),
+          "Secret variable": () => change([...variables, { name: "", secret: "" }]),
+        }}
+        onRemove={(index) => change(variables.filter((_, i) => i !== index))}
       />
       <Tuples
         label="Constraints"
@@ -164,7 +179,9 @@ function Environment({ draft }: Props) {
         hint="The operators are EQUALS, LIKE and UNLIKE."
         initial={job.constraints ?? []}
         error={draft.error("constraints")}
-        onChange={(constraints) => draft.change({ constraints })}
+        onChange={(rows) =>
+          draft.change({ constraints: rows.map(([a = "", b = "", c = ""]) => [a, b, c]) })
+        }
       />
     </>
   );

@@ -1,5 +1,6 @@
 /** The stored secrets. No route returns a value, so no page shows one. */
 
+import { WithLogin } from "../app/login";
 import { get, open, send, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { ask, Button } from "../ui/actions";
@@ -137,6 +138,8 @@ export function SecretsPage() {
   const { data, error } = useLive<{ secrets: Secret[] }>("secrets", { gap: 500 });
   const earlier = useLive<{ deleted: Secret[] }>("secrets?deleted=true", { gap: 500 }).data
     ?.deleted;
+  // A cluster on loopback may store secrets without logins, so the server is asked first.
+  if (error?.status === 401) return <WithLogin title="Secrets" />;
   return (
     <Page
       title="Secrets"

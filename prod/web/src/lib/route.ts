@@ -1,5 +1,6 @@
 /** URLs of views: "#/agents/ID?sort=name". The server sees none of them. */
 
+import { useLayoutEffect } from "preact/hooks";
 import { Params, withQuery } from "./http";
 import { Store, useStore } from "./store";
 
@@ -25,7 +26,20 @@ function parse(): Route {
 }
 
 const route = new Store(parse());
-addEventListener("hashchange", () => route.set(parse()));
+let hasUnsaved = false;
+addEventListener("hashchange", ({ oldURL }) => {
+  if (!hasUnsaved || confirm("Leave this page, and lose your changes?")) route.set(parse());
+  else history.pushState(null, "", oldURL);
+});
+addEventListener("beforeunload", (event) => hasUnsaved && event.preventDefault());
+
+/** While `unsaved` holds, the page asks before it is left. */
+export function useUnsaved(unsaved: boolean): void {
+  useLayoutEffect(() => {
+    hasUnsaved = unsaved;
+    return () => void (hasUnsaved = false);
+  }, [unsaved]);
+}
 
 export function useRoute(): Route {
   return useStore(route);
@@ -35,7 +49,9 @@ export function href(path: string[], params?: Params): string {
   return withQuery(`#/${path.map(encodeURIComponent).join("/")}`, params);
 }
 
+/** Follows a change that has been made, so it does not ask. */
 export function navigate(to: string): void {
+  hasUnsaved = false;
   location.hash = to;
 }
 

@@ -3,24 +3,27 @@
 import { useRef, useState } from "preact/hooks";
 import { joinWords, splitWords } from "../lib/words";
 import { Draft, DraftInput, Group } from "../ui/editor";
-import { Input, Select, Tuples } from "../ui/fields";
+import { Input, InputProps, Select } from "../ui/fields";
+import { Tuples } from "../ui/rows";
 import { isService } from "./api";
 import { Variables, Volume, Volumes } from "./form_data";
 import { Port, Ports } from "./form_ports";
+
+/** Text is a line with a quote that is not closed. */
+type Words = string[] | string;
 
 interface HealthCheck {
   protocol?: string;
   path?: string;
   port?: number;
   portIndex?: number;
-  command?: { value?: string; argv?: string[] };
+  command?: { value?: string; argv?: Words };
 }
 
 export interface App {
   id?: string;
   cmd?: string;
-  /** Text is a line with a quote that is not closed. */
-  args?: string[] | string;
+  args?: Words;
   cpus?: number;
   mem?: number;
   resourceLimits?: { cpus?: number | "unlimited"; mem?: number | "unlimited" };
@@ -116,6 +119,19 @@ function Image({ draft, service }: Props) {
   );
 }
 
+/** Edits a program and its arguments, which no shell reads. */
+function WordsInput(props: InputProps & { words: Words; onWords: (words?: Words) => void }) {
+  const { words, onWords } = props;
+  return (
+    <Input
+      {...props}
+      initial={Array.isArray(words) ? joinWords(words) : words}
+      error={Array.isArray(words) ? props.error : "A quote is not closed."}
+      onChange={(line) => onWords(line.trim() ? (splitWords(line) ?? line) : undefined)}
+    />
+  );
+}
+
 const CHECKS: Record<string, string> = { IMAGE: "That of the image", COMMAND: "A command" };
 
 /** Edits the first health check and keeps any others. */
@@ -144,6 +160,7 @@ function HealthCheckFields({ draft, service }: Props) {
   const usual = service ? ["IMAGE"] : ["MESOS_HTTP", "MESOS_TCP"];
   const protocols = new Set([...usual, "COMMAND", first, protocol].filter(Boolean));
   const { value: line, argv } = check?.command ?? {};
+  const commandField = { label: "Check command", lines: 2, code: true, wide: true };
   // Removing the first of several checks would show the next one in its place.
   const none: [string, string][] = others.length > 0 ? [] : [["", "None"]];
   return (
@@ -168,16 +185,21 @@ function HealthCheckFields({ draft, service }: Props) {
           code
         />
       )}
-      {protocol === "COMMAND" && (
-        <Input
-          key="command"
-          label="Check command"
-          initial={Array.isArray(argv) ? joinWords(argv) : line}
-          onChange={(value) => set({ ...check, command: { value } })}
-          code
-          wide
-        />
-      )}
+      {protocol === "COMMAND" &&
+        (argv ? (
+          <WordsInput
+            {...commandField}
+            hint="It does not run in a shell."
+            words={argv}
+            onWords={(words = []) => set({ ...check, command: { argv: words } })}
+          />
+        ) : (
+          <Input
+            {...commandField}
+            initial={line}
+            onChange={(value) => set({ ...check, command: { value } })}
+          />
+        ))}
     </>
   );
 }
@@ -195,6 +217,7 @@ function Labels({ draft, service }: Props) {
       label="Labels"
       parts={["Name", "Value"]}
       initial={all.filter(([name]) => !hidden.some(([other]) => other === name))}
+      otherNames={hidden.map(([name]) => name)}
       error={draft.error("labels")}
       onChange={change}
     />
@@ -219,14 +242,12 @@ function Command({ draft, service }: Props) {
     );
   }
   return (
-    <Input
+    <WordsInput
       {...shared}
       hint="It does not run in a shell; write sh -c '…' for one. If it is empty, the image's command runs."
-      initial={Array.isArray(args) ? joinWords(args) : args}
-      error={Array.isArray(args) ? draft.error("args") : "A quote is not closed."}
-      onChange={(line) =>
-        draft.change({ args: line.trim() ? (splitWords(line) ?? line) : undefined })
-      }
+      words={args}
+      error={draft.error("args")}
+      onWords={(words) => draft.change({ args: words })}
     />
   );
 }
@@ -280,8 +301,6 @@ export function AppForm({ draft, isNew }: Props & { isNew?: boolean }) {
   const props = { draft, service: useRef(!isNew && isService(draft.value)).current };
   const has = (...fields: (keyof App)[]) =>
     fields.some((field) => Object.keys(draft.value[field] ?? {}).length > 0 || draft.error(field));
-  const toConstraint = ([field = "", operator = "", value]: string[]) =>
-    value ? [field, operator, value] : [field, operator];
   return (
     <>
       {!props.service && (
@@ -314,7 +333,7 @@ export function AppForm({ draft, isNew }: Props & { isNew?: boolean }) {
           hint="For example hostname UNIQUE, rack GROUP_BY, or zone IS east."
           initial={draft.value.constraints ?? []}
           error={draft.error("constraints")}
-          onChange={(rows) => draft.change({ constraints: rows.map(toConstraint) })}
+          onChange={(constraints) => draft.change({ constraints })}
         />
       </Group>
       <Group title="Variables, secrets and labels" open={has("env", "secrets", "labels")}>

@@ -2,8 +2,7 @@
 
 import { useRef } from "preact/hooks";
 import { Draft } from "../ui/editor";
-import { Tuples } from "../ui/fields";
-import { Cell, replaceAt, Rows, wholeNumber } from "../ui/rows";
+import { Cell, replaceAt, Rows, Tuples, wholeNumber } from "../ui/rows";
 import type { App, Props } from "./form";
 import { withContainer } from "./form_ports";
 
@@ -40,7 +39,9 @@ function changeWithSecrets(draft: Draft<App>, edit: (declare: Declare) => App): 
   const before = draft.value;
   const secrets = new Map(Object.entries(before.secrets ?? {}));
   const fields = edit((source, current = "") => {
-    const known = [current, ...secrets.keys()].find((key) => secrets.get(key)?.source === source);
+    // An unused secret is left alone, or the next keystroke would remove it.
+    const used = [...secrets.keys()].filter((key) => refersTo(before, key));
+    const known = [current, ...used].find((key) => secrets.get(key)?.source === source);
     if (known !== undefined) return known;
     let number = 0;
     while (secrets.has(`secret${number}`)) number++;
@@ -58,7 +59,7 @@ function splitVariables(app: App) {
   for (const [name, value] of Object.entries(app.env ?? {})) {
     const source = sourceOf(app, keyIn(value));
     if (typeof value === "string") lists.plain.push([name, value]);
-    else if (source !== undefined) lists.secret.push([name, source]);
+    else if (source !== undefined) lists.secret.push([name, source, keyIn(value) ?? ""]);
     else others.push([name, value]);
   }
   return { lists, others };
@@ -72,18 +73,20 @@ export function Variables({ draft }: Props) {
     changeWithSecrets(draft, (declare) => {
       const env = new Map(others);
       for (const [name = "", value = ""] of lists.plain) env.set(name, value);
-      for (const [name = "", source = ""] of lists.secret) {
-        env.set(name, { secret: declare(source, keyIn(draft.value.env?.[name])) });
+      for (const [name = "", source = "", key] of lists.secret) {
+        env.set(name, { secret: declare(source, key) });
       }
       return { env: Object.fromEntries(env) };
     });
   };
+  const namesBeside = (rows: string[][]) => [...others, ...rows].map(([name = ""]) => name);
   return (
     <>
       <Tuples
         label="Environment variables"
         parts={["Name", "Value"]}
         initial={lists.plain}
+        otherNames={namesBeside(lists.secret)}
         error={draft.error("env")}
         onChange={(rows) => change("plain", rows)}
       />
@@ -92,6 +95,7 @@ export function Variables({ draft }: Props) {
         parts={["Name", "Secret"]}
         hint="Give the name of a secret from 'mesos secret set', such as shop/db, and not its value."
         initial={lists.secret}
+        otherNames={namesBeside(lists.plain)}
         error={draft.error("secrets")}
         onChange={(rows) => change("secret", rows)}
       />

@@ -116,14 +116,16 @@ export function Ports({ draft, service, onLabels }: Props & { onLabels: () => vo
   const onHost = modeOf(app) === "host";
   const [refusal, setRefusal] = useState<string>();
   const addedGroups = useRef(new Set<string>()).current;
+  const opened = useRef(app.labels).current;
   // The group is set for this port alone: the app's other ports must not become public with it.
   const setHostNames = (index: number, names: string) => {
     const [key, group] = [`HAPROXY_${index}_VHOST`, `HAPROXY_${index}_GROUP`];
     const labels = new Map(Object.entries({ ...app.labels, [key]: names }));
+    const wasUnpublished = opened?.[key] && !opened[group];
     if (!names) {
       labels.delete(key);
       if (addedGroups.delete(group)) labels.delete(group);
-    } else if (!labels.has("HAPROXY_GROUP") && !labels.has(group)) {
+    } else if (!wasUnpublished && !labels.has("HAPROXY_GROUP") && !labels.has(group)) {
       labels.set(group, "external");
       addedGroups.add(group);
     }

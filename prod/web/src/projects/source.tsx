@@ -2,14 +2,17 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { refresh } from "../lib/events";
-import { get, HttpError, open, send, toError } from "../lib/http";
+import { get, HttpError, open, send, toError, withQuery } from "../lib/http";
 import { Loaded, useLive } from "../lib/live";
 import { urlOf } from "../lib/programs";
 import { useMayChange } from "../lib/rights";
-import { href, navigate } from "../lib/route";
+import { href, navigate, useUnsaved } from "../lib/route";
 import { links, problemsOf, urls } from "../marathon/api";
+import { useSummary } from "../marathon/app";
+import { useTasks } from "../marathon/tasks";
 import { ask, Button, perform } from "../ui/actions";
 import { Input } from "../ui/fields";
+import { taskUrl } from "../ui/merged_output";
 import { Card, Facts, Notice, Page, Status, Tabs, Tone } from "../ui/parts";
 
 export interface Source {
@@ -87,6 +90,16 @@ const inComposeWords = (log: string) =>
     )
     .replace(/^(\w+) group \//gm, "$1 project /");
 
+/** A follower that cannot start, or cannot reach Marathon, says why only in its own output. */
+function FollowerErrors({ id }: { id: string }) {
+  const failed = useSummary(id).data?.lastTaskFailure?.taskId;
+  const task = useTasks("app", id).data?.[0]?.task ?? failed;
+  const url = task && withQuery(taskUrl(task, "stderr"), { lines: true, tail: 3, length: 4096 });
+  const { data } = useLive<{ lines?: { data: string }[] }>(url, { every: 2000, keep: true });
+  const text = data?.lines?.map((line) => line.data).join("");
+  return text ? <p class="padded error">{text}</p> : null;
+}
+
 /** A pasted file that has been deployed needs no more attention. */
 export function SourceCard({ source }: { source: Source }) {
   const { id, repository, hold, state, log, hook, commit, runningCommit } = source;
@@ -142,6 +155,7 @@ export function SourceCard({ source }: { source: Source }) {
       {source.error && !log?.includes(source.error) && <p class="padded error">{source.error}</p>}
       {source.fetchError && <p class="padded error">{source.fetchError}</p>}
       {source.waitReason && <p class="padded muted">{source.waitReason}</p>}
+      {state === "waiting" && <FollowerErrors id={`${id}/source.follower`} />}
       {log && (
         <details class="change" open={state !== "deployed"}>
           <summary>{hold && state !== "failed" ? "What the deployment will do" : "Output"}</summary>
@@ -235,6 +249,8 @@ export function NewProjectPage() {
   const [planned, setPlanned] = useState<string>();
   const [error, setError] = useState<HttpError>();
   const [busy, setBusy] = useState(false);
+  const [isFilled, setFilled] = useState(false);
+  useUnsaved(isFilled);
   const submit = async (form: FormData) => {
     setPlanned(undefined);
     setError(undefined);
@@ -252,16 +268,24 @@ export function NewProjectPage() {
       <Card tools={<Tabs label="From" tabs={ORIGINS} value={origin} onChange={choose} />}>
         <form
           class="form"
-          onInput={() => setPlanned(undefined)}
+          onInput={({ currentTarget }) => {
+            setPlanned(undefined);
+            setFilled(
+              [...currentTarget.querySelectorAll<HTMLInputElement>("[name]")].some(
+                ({ value }) => value,
+              ),
+            );
+          }}
           onSubmit={(event) => {
             event.preventDefault();
             void submit(new FormData(event.currentTarget));
           }}
         >
           <Input name="name" label="Name" placeholder="shop" required wide />
-          {origin === "git" ? (
+          <fieldset class="tab" disabled={origin !== "git"}>
             <GitFields />
-          ) : (
+          </fieldset>
+          <fieldset class="tab" disabled={origin !== "file"}>
             <Input
               name="file"
               label="Compose file"
@@ -271,7 +295,7 @@ export function NewProjectPage() {
               wide
               code
             />
-          )}
+          </fieldset>
           <Input
             name="variables"
             label="Variables"

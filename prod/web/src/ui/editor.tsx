@@ -4,6 +4,7 @@ import { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { refresh } from "../lib/events";
 import { HttpError, toError } from "../lib/http";
+import { useUnsaved } from "../lib/route";
 import { Input, InputProps } from "./fields";
 import { Card, Notice, Tabs } from "./parts";
 
@@ -111,8 +112,15 @@ export function Editor<T extends object>(props: {
     () => element.current?.querySelector<HTMLElement>("[aria-invalid=true]")?.focus(),
     [error],
   );
+  const [opened] = useState(() => JSON.stringify(value, null, 2));
+  useUnsaved((text ?? JSON.stringify(value, null, 2)) !== opened);
 
-  const current = () => (text === undefined ? value : (parseObject(text) as T));
+  const current = () => {
+    // The definition cannot hold all that such a field shows.
+    const flaw = element.current?.querySelector<HTMLElement>("[data-flaw]")?.dataset.flaw;
+    if (flaw) throw new Error(flaw);
+    return text === undefined ? value : (parseObject(text) as T);
+  };
   const problems = error ? props.problemsOf(error) : [];
   const obstacle = error && props.forcible?.(error);
   const switchTo = (mode: string) => {

@@ -1,8 +1,7 @@
 /** Labelled inputs. They keep what was typed, and report each change. */
 
-import { ComponentChildren } from "preact";
-import { useId, useState } from "preact/hooks";
-import { Icon } from "./icons";
+import { ComponentChildren, JSX } from "preact";
+import { useId, useRef, useState } from "preact/hooks";
 
 interface Labelled {
   label: string;
@@ -31,6 +30,29 @@ function Field(props: Labelled & { children: (control: ControlProps) => Componen
   );
 }
 
+type TextProps = Omit<JSX.InputHTMLAttributes, "value" | "onChange"> & {
+  value: string;
+  lines?: number;
+  onChange: (text: string) => void;
+};
+
+/** Every text is edited here, since an input drops line breaks and a textarea their "\r". */
+export function Text({ value, lines, onChange, ...attributes }: TextProps) {
+  const lineBreak = useRef<string>();
+  lineBreak.current = /\r?\n/.exec(value)?.[0] ?? lineBreak.current;
+  const shared = {
+    spellcheck: false,
+    value: value.replaceAll("\r\n", "\n"),
+    onInput: (event: { currentTarget: { value: string } }) =>
+      onChange(event.currentTarget.value.replaceAll("\n", lineBreak.current ?? "\n")),
+  };
+  return lines || lineBreak.current ? (
+    <textarea {...(attributes as object)} {...shared} rows={lines ?? 3} />
+  ) : (
+    <input {...attributes} {...shared} />
+  );
+}
+
 export interface InputProps extends Labelled {
   name?: string;
   initial?: string | number;
@@ -49,22 +71,17 @@ export interface InputProps extends Labelled {
 export function Input(props: InputProps) {
   const [text, setText] = useState(String(props.initial ?? ""));
   const { name, autocomplete, placeholder, required, readOnly, type, lines } = props;
-  const onInput = (event: { currentTarget: { value: string } }) => {
-    setText(event.currentTarget.value);
-    props.onChange?.(event.currentTarget.value);
+  const onChange = (next: string) => {
+    setText(next);
+    props.onChange?.(next);
   };
-  const shared = { name, autocomplete, placeholder, required, readOnly, value: text, onInput };
-  const style = { class: props.code ? "mono" : "", spellcheck: false };
+  const shared = { name, autocomplete, placeholder, required, readOnly, type, lines, onChange };
   const limits = type === "number" && { min: 0, step: props.step ?? "any" };
   return (
     <Field {...props}>
-      {(control) =>
-        lines ? (
-          <textarea {...control} {...shared} {...style} rows={lines} />
-        ) : (
-          <input {...control} {...shared} {...style} {...limits} type={type as "number"} />
-        )
-      }
+      {(control) => (
+        <Text {...control} {...shared} {...limits} class={props.code ? "mono" : ""} value={text} />
+      )}
     </Field>
   );
 }
@@ -111,60 +128,5 @@ export function Checkbox(props: {
       />
       {props.label}
     </label>
-  );
-}
-
-/** A list of tuples, such as names and values. `onChange` gets no blank rows. */
-export function Tuples(
-  props: Labelled & { parts: string[]; initial: string[][]; onChange: (rows: string[][]) => void },
-) {
-  const [rows, setRows] = useState(props.initial);
-  const [multiline] = useState(new Set<string>());
-  const change = (next: string[][]) => {
-    setRows(next);
-    props.onChange(next.filter((row) => row.some(Boolean)));
-  };
-  const edit = (index: number, part: number, text: string) => {
-    const edited = props.parts.map((_, i) => (i === part ? text : (rows[index]?.[i] ?? "")));
-    change(rows.map((row, i) => (i === index ? edited : row)));
-  };
-  return (
-    <fieldset class="field wide tuples">
-      <legend>{props.label}</legend>
-      {rows.map((row, index) => (
-        <div>
-          {props.parts.map((name, part) => {
-            const shared = {
-              class: "mono",
-              "aria-label": `${props.label}: ${name} ${index + 1}`,
-              "aria-invalid": !!props.error,
-              placeholder: name,
-              value: row[part] ?? "",
-              onInput: (event: { currentTarget: { value: string } }) =>
-                edit(index, part, event.currentTarget.value),
-            };
-            // An input would remove the line breaks at the first keystroke.
-            if (shared.value.includes("\n")) multiline.add(shared["aria-label"]);
-            return multiline.has(shared["aria-label"]) ? (
-              <textarea {...shared} rows={3} />
-            ) : (
-              <input {...shared} />
-            );
-          })}
-          <button
-            type="button"
-            class="button"
-            aria-label={`Remove row ${index + 1}`}
-            onClick={() => change(rows.filter((_, i) => i !== index))}
-          >
-            <Icon name="close" />
-          </button>
-        </div>
-      ))}
-      <button type="button" class="button small" onClick={() => change([...rows, []])}>
-        <Icon name="plus" /> Add
-      </button>
-      <small class={props.error ? "error" : ""}>{props.error ?? props.hint}</small>
-    </fieldset>
   );
 }
