@@ -80,6 +80,8 @@ class Layout:
     dns_forwarders: str = ""
     # Moves the agents' ports away from that of an installed agent.
     agent_port_offset: int = 0
+    # Whether a cluster that is not `secure` stores secrets too.
+    secrets: bool = False
 
     @property
     def quorum(self):
@@ -176,7 +178,9 @@ class LocalCluster:
             self._process("agent%d" % (i + 1)) for i in range(layout.agents)
         ]
         self.access = (security.Secure(self.folder / "security")
-                       if layout.secure else security.Plain())
+                       if layout.secure
+                       else security.PlainWithSecrets(self.folder / "security")
+                       if layout.secrets else security.Plain())
         ports = {name: getattr(layout, name + "_port")
                  for name in with_frameworks if name in frameworks.READY_PATHS}
         self.frameworks = [
@@ -302,9 +306,10 @@ class LocalCluster:
         self._report("  %s    %s" % (process.name, self.access.url(port)))
 
     def _runtime_dir(self, agent):
-        """In memory for a secure cluster, since secrets are written there."""
+        """In memory if the cluster has secrets, which are written there."""
         path = agent.folder / "run"
-        if self.layout.secure and not path.exists() and MEMORY.is_dir():
+        if ((self.layout.secure or self.layout.secrets)
+                and not path.exists() and MEMORY.is_dir()):
             path.unlink(missing_ok=True)  # A link from before a reboot.
             agent.folder.mkdir(parents=True, exist_ok=True)
             path.symlink_to(tempfile.mkdtemp(prefix="mesos-run-", dir=MEMORY))
@@ -461,6 +466,8 @@ class LocalCluster:
             if run.is_symlink():
                 shutil.rmtree(run.resolve(), ignore_errors=True)
                 run.unlink()
+            elif self.layout.secrets:  # The next one is in memory.
+                shutil.rmtree(run, ignore_errors=True)
         stopped += processes.stop(self.masters, GRACE)
         stopped += processes.stop([self.zookeeper], GRACE)
         if with_network:
@@ -632,7 +639,7 @@ def up(options):
         built = [name for name in frameworks.ALL
                  if pathlib.Path(options.binaries, name).exists()]
         layout = dataclasses.replace(
-            layout, agent_flags=_UP_AGENT_FLAGS,
+            layout, agent_flags=_UP_AGENT_FLAGS, secrets=True,
             master_flags=network.master_flags(options.folder))
         cluster = LocalCluster(options.folder, options.binaries, layout,
                                with_frameworks=built)
@@ -649,8 +656,9 @@ def down(options):
         say("Nothing is running.")
         return
     with _only_one(options.folder):
-        layout = saved_layout(options.folder)
-        cluster = LocalCluster(options.folder, None, layout or Layout(),
+        layout = dataclasses.replace(
+            saved_layout(options.folder) or Layout(), secrets=True)
+        cluster = LocalCluster(options.folder, None, layout,
                                with_frameworks=frameworks.ALL)
         stopped = processes.stop([demo.Demo(options.folder).registry], GRACE)
         if options.wipe:

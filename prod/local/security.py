@@ -4,12 +4,16 @@ import base64
 import json
 import os
 import pathlib
+import secrets
 import shlex
 import shutil
 import ssl
 import subprocess
 
 from prod.local import http_client, zookeeper
+
+# With and without --secure, so that stored secrets outlast a change of that.
+_KEY = "master/secrets.key"
 
 
 class SecurityError(Exception):
@@ -55,6 +59,22 @@ class Plain:
             return None
 
 
+class PlainWithSecrets(Plain):
+    """Masters on loopback store secrets without logins, if they have a key."""
+
+    def __init__(self, folder: pathlib.Path) -> None:
+        self._key = folder / _KEY
+
+    def prepare(self, programs: pathlib.Path) -> None:
+        if not self._key.exists():
+            self._key.parent.mkdir(parents=True, exist_ok=True)
+            _write_secret(self._key, secrets.token_hex(32) + "\n")
+
+    def flags(self, role: str) -> list[str]:
+        return {"master": ["--secrets_key=%s" % self._key],
+                "marathon": ["--enable_features=secrets"]}.get(role, [])
+
+
 class Secure(Plain):
     """What `mesos security init` sets up, with its files in `folder`."""
 
@@ -72,12 +92,17 @@ class Secure(Plain):
     def prepare(self, programs: pathlib.Path) -> None:
         if self._variables.exists():
             return
+        key_file = self._folder / _KEY
+        key = key_file.read_text() if key_file.exists() else None
         if self._folder.exists():
             shutil.rmtree(self._folder)
         done = subprocess.run(
             [str(programs / "mesos"), "security", "init", "--json",
              "--dir=%s" % self._folder, "--hosts=" + zookeeper.HOST],
             capture_output=True, text=True)
+        if key:
+            key_file.parent.mkdir(parents=True, exist_ok=True)
+            _write_secret(key_file, key)
         if done.returncode != 0:
             raise SecurityError("mesos security init failed: " + done.stderr)
         admin = json.loads((self._folder / "admin/credential.json").read_text())
