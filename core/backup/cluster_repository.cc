@@ -29,6 +29,7 @@ constexpr char kFirstCopy[] = "0";
 // It grows with each backup, whatever the clocks say.
 constexpr char kOrderTag[] = "order";
 constexpr char kPeriodTag[] = "period";
+constexpr char kSpanTag[] = "span";
 constexpr char kExtraTag[] = "extra";
 constexpr char kSpareTag[] = "spare";
 constexpr char kDamageTag[] = "damage";
@@ -55,7 +56,10 @@ Retained RetainedOf(const Snapshot& snapshot, bool is_own) {
   return {snapshot.tags.contains(kSpareTag) ? Kind::kSpare : Kind::kRegular,
           {.is_extra = snapshot.tags.contains(kExtraTag)},
           NumberIn(snapshot, kPeriodTag),
-          is_own};
+          is_own,
+          snapshot.tags.contains(kCopyTag) ? snapshot.tags.at(kCopyTag)
+                                           : kFirstCopy,
+          NumberIn(snapshot, kSpanTag)};
 }
 
 // Null if there is none. Release 3.3 did not record why a backup is a spare.
@@ -200,6 +204,7 @@ absl::StatusOr<ClusterRepository::Soundness> ClusterRepository::Add(
   }
   if (addition.lacks_image) tags[kLacksImageTag];
   if (addition.as.period) tags[kPeriodTag] = absl::StrCat(*addition.as.period);
+  if (addition.as.span) tags[kSpanTag] = absl::StrCat(*addition.as.span);
   RETURN_IF_ERROR(restic_.Upload(addition.bytes, tags, parent));
   RETURN_IF_ERROR(ReadBack(cluster, copy, tags.contains(kExtraTag)));
   return check.ok() ? Soundness::kSound : Soundness::kDamaged;

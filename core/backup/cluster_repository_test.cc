@@ -35,7 +35,7 @@ class ClusterRepositoryTest : public testing::Test {
     std::string ids;
     for (const char copy : copies) {
       generation_ = absl::StrCat(copy - 'a');
-      ids = BackUp("own", keep);
+      ids = BackUp("own", keep, {.as = {.period = ++period_, .span = span_}});
     }
     return ids;
   }
@@ -44,6 +44,8 @@ class ClusterRepositoryTest : public testing::Test {
   MemoryRestic restic_;
   std::string notes_;
   std::string generation_ = "0";
+  int64_t period_ = 0;
+  int64_t span_ = 1;
 };
 
 TEST_F(ClusterRepositoryTest, AnAppendOnlyStoreKeepsAllAndFailsNothing) {
@@ -91,6 +93,12 @@ TEST_F(ClusterRepositoryTest, ARestoredClusterContinuesItsOriginalsBackups) {
   EXPECT_EQ(notes_, "");
   EXPECT_EQ(Open().Choose("latest")->id, "5");
   EXPECT_EQ(BackUpCopies("b", 3), "456");
+}
+
+TEST_F(ClusterRepositoryTest, ARestoredClusterKeepsToItsOriginalsRetention) {
+  span_ = 5;
+  EXPECT_EQ(BackUpCopies("abbbbb", 3), "1456");
+  EXPECT_EQ(BackUpCopies("b", 3), "567");
 }
 
 TEST_F(ClusterRepositoryTest, OnlyTheFileOfAnEarlierReleaseNamesItsCopy) {

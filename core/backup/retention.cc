@@ -28,6 +28,11 @@ bool SharePeriod(const Retained& a, const Retained& b, int64_t every) {
          std::abs(*a.period - *b.period) < every;
 }
 
+bool IsPastItsSpan(const Retained& each, const Retained& made) {
+  return each.span && each.period && made.period &&
+         *made.period - *each.period > *each.span;
+}
+
 }  // namespace
 
 std::set<size_t> Displaced(const Retained& made,
@@ -42,7 +47,8 @@ std::set<size_t> Displaced(const Retained& made,
         kEffects[static_cast<int>(made.kind)][static_cast<int>(each.kind)];
     if (!each.is_own || each.line != made.line || effect == kStays) continue;
     if (counted >= retention.keep) {
-      displaced.insert(i);
+      if (each.copy == made.copy || IsPastItsSpan(each, made))
+        displaced.insert(i);
     } else if (effect == kCounts &&
                !SharePeriod(each, *last_counted, retention.every)) {
       last_counted = &each;

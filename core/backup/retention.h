@@ -1,6 +1,7 @@
 // Which earlier backups a new one displaces. Volumes and the cluster share
 // these rules: a cluster removes only its own backups, a lesser backup never
-// displaces a better one, and a period counts once.
+// displaces a better one, a period counts once, and a restored cluster does not
+// cut the retention of its original short.
 
 #ifndef QUORATE_CORE_BACKUP_RETENTION_H_
 #define QUORATE_CORE_BACKUP_RETENTION_H_
@@ -30,6 +31,7 @@ struct Line {
   bool is_extra = false;     // Made by hand, beside a schedule.
   bool is_doubtful = false;  // Read from a replica that was not healthy.
   std::string origin = {};   // Changes when a volume begins empty.
+  bool is_empty = false;     // It has no files.
 };
 
 struct Retained {
@@ -37,10 +39,19 @@ struct Retained {
   Line line = {};
   // Schedule::PeriodAt. A backup without one counts by itself.
   std::optional<int64_t> period = {};
-  bool is_own = true;  // This cluster is known to have made it.
+  bool is_own = true;     // This cluster is known to have made it.
+  std::string copy = {};  // The copy of the cluster that made it; see Rivals.
+  // The Retention::span of its schedule. Another copy leaves the backup for so
+  // long, or for good if it has none.
+  std::optional<int64_t> span = {};
 };
 
 struct Retention {
+  // For how many seconds a schedule keeps each backup, unless that is for good.
+  std::optional<int64_t> span() const {
+    return keep > 0 && every > 0 ? std::optional(keep * every) : std::nullopt;
+  }
+
   int64_t keep = 0;   // Includes the new backup. 0 keeps all.
   int64_t every = 0;  // Periods that begin closer together count as one.
 };

@@ -61,6 +61,11 @@ TEST(Retention, DisplacesByTheTable) {
   const Retained emptied{.line = {.origin = "2"}};
   const Retained doubtful{.line = {.is_doubtful = true}, .period = 10};
   const Retained flawed{.kind = Kind::kSpare, .period = 10};
+  const Retained empty{.line = {.is_empty = true}};
+  const Retained original{.period = 10, .span = 70};
+  const auto copy_at = [](int64_t period) {
+    return Retained{.period = period, .copy = "1"};
+  };
   const auto at = [](int64_t period) { return Retained{.period = period}; };
   const struct {
     const char* name;
@@ -82,6 +87,11 @@ TEST(Retention, DisplacesByTheTable) {
       {"earlier attempts", 3, at(30), {at(20), at(20), at(10), at(10)}, {3}},
       {"a schedule is set again", 2, at(29), {at(25), at(20), at(10)}, {}},
       {"earlier releases", 2, at(30), {regular, regular}, {1}},
+      {"no files", 1, empty, {regular, empty}, {1}},
+      {"a copy within the span", 1, copy_at(80), {original}, {}},
+      {"a copy after the span", 1, copy_at(81), {original}, {0}},
+      {"a copy by hand", 1, {.copy = "1"}, {original}, {}},
+      {"a copy and no span", 1, copy_at(999), {at(10), copy_at(20)}, {1}},
       {"flawed attempts", 2, flawed, {flawed, flawed}, {1}},
       {"doubtful attempts", 2, doubtful, {doubtful, doubtful}, {1}}};
   for (const auto& [name, keep, made, earlier, displaced] : cases)

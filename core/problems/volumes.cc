@@ -90,6 +90,14 @@ std::string WayBack(const client::VolumeRecord& volume) {
       .transfer_runs = !volume.running_transfer_of.empty(),
       .just_failed = !volume.failed_restore_of.empty()};
   const bool has_others = !volume.replica.empty() && !volume.all_replicas_lost;
+  if (has_others && !volume.last_backup.empty()) {
+    const std::string restore =
+        AdviceUnless(found, "run $ if its data are its own",
+                     Remedy::kRestoreLostVolume, volume.name + " --force");
+    if (!restore.empty())
+      return restore + AdviceUnless(found, ", or $ if the others have them too",
+                                    Remedy::kReplaceReplica, volume.replica);
+  }
   std::string advice =
       has_others ? AdviceUnless(found, "run $", Remedy::kReplaceReplica,
                                 volume.replica)

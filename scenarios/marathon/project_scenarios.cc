@@ -475,8 +475,9 @@ SCENARIO(VolumeBackups, WithoutRetentionOnlyForceEmptiesReplicas) {
   const auto restore = [&](const char* force) {
     return c.Call(
         "POST", "/v2/quorate/transfers/shop/db",
-        StrCat("{'kind':'restore','backup':'latest','force':", force,
-               ",'settings':{'repository':'s3:b','passwordFile':'/key'}}"));
+        StrCat(
+            "{'kind':'restore','backup':'latest','all':false,'force':", force,
+            ",'settings':{'repository':'s3:b','passwordFile':'/key'}}"));
   };
   EXPECT_NOW(StrContains(restore("false").body, "destroy the data of all"));
   EXPECT_NOW(restore("true").status == 200);

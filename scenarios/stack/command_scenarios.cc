@@ -97,7 +97,7 @@ SCENARIO(Commands, ARollbackDoesNotMakeAFailedMigrationWork) {
   EXPECT_NOW(s.kiosk.Says("history kiosk --json", R"("interrupted":true)"));
 }
 
-// Two replicas with volumes have a first backup.
+// Two replicas with volumes and a primary have a first backup.
 struct BackupSite : CommandSite {
   explicit BackupSite(sim::World& world) : CommandSite(world, 1) {
     const auto& agents = stack.product.cluster.agents();
@@ -110,7 +110,9 @@ struct BackupSite : CommandSite {
           return ids.size() < sound_backups ? sim::TaskFate::kRuns : later_fate;
         });
     kiosk.Deploy(
-        kiosk.Service("db", kiosk.kForever, "scale: 2, volumes: ['db:/data']") +
+        kiosk.Service(
+            "db", kiosk.kForever,
+            "scale: 2, volumes: ['db:/data'], x-primary: {command: 'true'}") +
         "\nvolumes: {db: {name: 'db-{{.Task.Slot}}'}}");
     stack.mesos.Run("secret set kiosk/key", {.user = "admin", .input = "1"});
     BacksUp("");

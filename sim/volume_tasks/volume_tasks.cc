@@ -74,6 +74,13 @@ Files FilesIn(const FileSystem::Node& directory) {
   return files;
 }
 
+bool HasAnyFile(const Files& files) {
+  return std::ranges::any_of(files, [](const auto& each) {
+    return each.second.type != io::FileInfo::Type::kDirectory ||
+           HasAnyFile(each.second.children);
+  });
+}
+
 absl::StatusOr<Files> ReadFiles(Host& host, const std::string& path) {
   const auto directory = host.files().Find(path, true);
   RETURN_IF_ERROR(directory.status());
@@ -240,7 +247,9 @@ class VolumeProgram final : public Program {
   }
 
   absl::Status Open() {
-    const std::string& location = spec_.environment["RESTIC_REPOSITORY"];
+    std::string location = spec_.environment["RESTIC_REPOSITORY"];
+    if (location.starts_with(kUnsharedDirectory))
+      location.insert(0, host_.ip());
     if (outside_->repositories.contains(location) == (action_ == "init"))
       return ResticFails(action_ == "init" ? "1 it already exists"
                                            : "10 it is missing");
@@ -275,6 +284,8 @@ class VolumeProgram final : public Program {
     }
     Say("listed");
     if (action_ == "upload_live" && IsUnchanged()) Say("files unchanged");
+    if (action_.starts_with("upload") && !has_uploaded_files_)
+      Say("contents none");
     Say("bytes 1");
     return absl::OkStatus();
   }
@@ -288,6 +299,7 @@ class VolumeProgram final : public Program {
     const auto files = ReadFiles(
         host_, action_ == "upload_snapshot" ? LocalCopy(i) : Directory(i));
     RETURN_IF_ERROR(files.status());
+    has_uploaded_files_ |= HasAnyFile(*files);
     repository_->snapshots[absl::StrCat(++repository_->uploads)] = {
         action_ == "upload_live" ? "live" : action_, TagsOf(i), *files};
     return absl::OkStatus();
@@ -366,6 +378,7 @@ class VolumeProgram final : public Program {
   std::deque<std::function<absl::Status()>> phases_;
   absl::Status status_;
   std::vector<absl::StatusOr<Files>> first_seen_;  // For a live upload.
+  bool has_uploaded_files_ = false;
   io::Duration stalled_{};
   io::Timer timer_;
 };

@@ -14,7 +14,10 @@
 
 namespace quorate::sim {
 
-// The hosts can then copy from each other, and share all repositories.
+// Each host has a directory of its own at this location.
+inline constexpr char kUnsharedDirectory[] = "/unshared";
+
+// The hosts can then copy from each other, and share all other repositories.
 void AddVolumeTasks(const std::vector<Host*>& hosts);
 
 struct ObservedBackup {

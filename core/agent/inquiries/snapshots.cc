@@ -76,6 +76,8 @@ void Snapshots::Serve(const std::string& framework_id,
   }
   if (!context_.copies.Load())
     return answer.set_error("the agent is recovering");
+  if (question.snapshot().holds_jobs())
+    return HoldJobs(framework_id, question, answer);
   if (!leases_.contains(key) && leases_.size() >= kMaxSnapshots)
     return answer.set_error("the agent has too many snapshots");
   io::Clock& clock = context_.environment.clock();
@@ -113,6 +115,20 @@ void Snapshots::Serve(const std::string& framework_id,
     }
   }
   if (!watching_) Watch();
+}
+
+void Snapshots::HoldJobs(const std::string& framework_id,
+                         const volumes::Question& question,
+                         volumes::Answer& answer) {
+  for (const std::string& id : question.copy_ids())
+    context_.copies.Reserve(id, framework_id);
+  for (const Executor* user : UsersOf(question)) {
+    if (user->run->framework_id == framework_id) continue;
+    for (const auto& [id, task] : user->tasks) {
+      if (task.phase != Task::Phase::kTerminated)
+        answer.add_jobs(task.info.name());
+    }
+  }
 }
 
 std::vector<mesos::v1::Resource> Snapshots::PersistentVolumes() const {

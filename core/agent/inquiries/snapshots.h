@@ -50,6 +50,8 @@ class Snapshots {
     io::Timer abandoned;
   };
 
+  void HoldJobs(const std::string& framework_id,
+                const volumes::Question& question, volumes::Answer& answer);
   std::vector<mesos::v1::Resource> PersistentVolumes() const;
   std::vector<const Executor*> AllExecutors() const;
   std::vector<const Executor*> UsersOf(const volumes::Question& question) const;

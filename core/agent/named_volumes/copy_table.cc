@@ -15,6 +15,7 @@ namespace {
 using volumes::Copy;
 
 constexpr io::Duration kPauseAfterReadError = std::chrono::seconds(10);
+constexpr io::Duration kReservationLease = std::chrono::seconds(5);
 
 bool IsCurrent(const Copy& copy) {
   return copy.state() == Copy::OPEN || copy.state() == Copy::HELD;
@@ -163,7 +164,7 @@ bool CopyTable::IsMounted(const Copy& copy) const {
              mounts_,
              [&](const auto& each) { return each.second.copy == copy.id(); }) ||
          (CountUsers(copy.name()) > 0 &&
-          Resolve({.name = copy.name()}).empty());
+          Resolve({.name = copy.name(), .wait = true}).empty());
 }
 
 void CopyTable::RemoveIfUnused(Entry& entry) {
@@ -182,6 +183,21 @@ void CopyTable::RemoveIfUnused(Entry& entry) {
       });
 }
 
+void CopyTable::Reserve(const std::string& id,
+                        const std::string& framework_id) {
+  const auto found = entries_.find(id);
+  if (found == entries_.end() ||
+      found->second.copy.framework_id() != framework_id)
+    return;
+  const bool is_new = !IsReserved(found->second);
+  found->second.reserved_until = clock_.Now() + kReservationLease;
+  if (is_new) Notify();
+}
+
+bool CopyTable::IsReserved(const Entry& entry) const {
+  return clock_.Now() < entry.reserved_until;
+}
+
 std::string CopyTable::Resolve(const volumes::Mount& mount) const {
   const Entry* newest = nullptr;
   for (const auto& [id, entry] : entries_) {
@@ -194,7 +210,8 @@ std::string CopyTable::Resolve(const volumes::Mount& mount) const {
     }
   }
   return newest != nullptr && !newest->writing &&
-                 newest->copy.state() == Copy::OPEN
+                 newest->copy.state() == Copy::OPEN &&
+                 (mount.wait || !IsReserved(*newest))
              ? newest->copy.id()
              : "";
 }

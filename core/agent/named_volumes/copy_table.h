@@ -31,6 +31,7 @@ class CopyTable {
     bool removing = false;
     std::optional<volumes::Copy> next;  // The order that waits for the write.
     io::WallTime last_departure;        // When a user of its name last ended.
+    io::Instant reserved_until;         // See Reserve.
   };
 
   CopyTable(io::Environment& environment, std::string work_dir);
@@ -47,6 +48,11 @@ class CopyTable {
 
   // Requires Load. Ignores an order that is outdated or not from the owner.
   void Apply(const volumes::Copy& order);
+
+  // For a few seconds, the copy admits only mounts that would wait for it, as
+  // those of its owner do. Ignores an unknown id, and any other framework.
+  void Reserve(const std::string& id, const std::string& framework_id);
+  bool IsReserved(const Entry& entry) const;
 
   // The id of the copy that `mount` may have now, or empty.
   std::string Resolve(const volumes::Mount& mount) const;

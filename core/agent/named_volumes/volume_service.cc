@@ -121,6 +121,8 @@ volumes::Report VolumeService::ReportFor(const Asker& asker) const {
   for (const auto& [id, entry] : table_.entries()) {
     Copy& copy = *report.add_copies() = entry.copy;
     copy.set_owned(IsOwner(asker.identity, copy));
+    if (!copy.owned() && copy.state() == Copy::OPEN && table_.IsReserved(entry))
+      copy.set_state(Copy::HELD);
     copy.set_users(table_.CountUsers(copy.name()));
     copy.clear_framework_id();
     copy.clear_sender();

@@ -268,7 +268,8 @@ void TakeScheduledSnapshot(Session& session, BackupHost& host,
                            ScheduleAtMasters stored, bool is_first) {
   const RepositorySchedule& schedule = *stored.schedule;
   const int64_t now = host.UnixSeconds();
-  backup::Retained as{.period = schedule.times().PeriodAt(now)};
+  backup::Retained as{.period = schedule.times().PeriodAt(now),
+                      .span = schedule.retention().span()};
   if (!is_first && schedule.times().IsUntimely(stored.last_success, now))
     as.kind = backup::Kind::kSpare;
   stored.last_success = now;

@@ -117,8 +117,7 @@ struct TransferFlags {
       out.Put("kind", kind);
       for (const char* key : {"to", "instance", "backup", "copy"})
         out.PutIfSet(key, texts[key]);
-      // A schedule remembers it, so --no-all differs from leaving it out.
-      if (all && (*all || kind == "backup")) out.Put("all", *all);
+      out.PutIfSet("all", all);  // --no-all differs from leaving it out.
       if (force) out.Put("force", true);
       if (host_is_off) out.Put("hostIsOff", true);
       if (const auto& name = texts["as"])
@@ -249,16 +248,27 @@ TransferAnswer StartTransfers(Session& session, const std::string& id,
        .body = body}));
 }
 
-// Returns the last list, and only if all have succeeded.
+// These come before any data is copied, so the user can still cancel.
+void NoteFirstWarnings(Session& session, const client::TransferList& started) {
+  for (const client::Transfer& transfer : started.transfers) {
+    for (const std::string& each : transfer.warnings)
+      session.Note(Printable(each));
+  }
+}
+
+// Follows NoteFirstWarnings. Returns the last list, and only if all have
+// succeeded.
 TransferAnswer AwaitTransfers(Session& session,
                               std::vector<client::Transfer> transfers,
                               std::optional<io::Instant> deadline) {
   TransferAnswer last;
   std::vector<std::string> failures;
   for (client::Transfer& transfer : transfers) {
+    const std::vector<std::string> noted = transfer.warnings;
     last = FollowTransfer(session, transfer, deadline);
-    for (const std::string& each : transfer.warnings)
-      session.Note(Printable(each));
+    for (const std::string& each : transfer.warnings) {
+      if (std::ranges::count(noted, each) == 0) session.Note(Printable(each));
+    }
     session.Because(transfer.codes);
     if (!transfer.undone_by.empty()) {
       failures.push_back(TransferOutcome(session, transfer));
@@ -371,6 +381,7 @@ void FinishTransfers(Session& session, const std::string& verb,
                      const TransferAnswer& started) {
   for (const std::string& each : started.left_out)
     session.Note(Printable(each));
+  NoteFirstWarnings(session, started);
   if (flags.lost && started.transfers.empty() && started.left_out.empty())
     return session.Show(started.source, {"No volume is lost."});
   TransferAnswer last = started;
@@ -512,6 +523,7 @@ void MoveVolumesOff(Session& session, const std::string& agent_id,
       if (persistent) flags.texts["instance"] = next->instance_id;
       list = StartTransfers(session, id, flags.Body("move"));
     }
+    NoteFirstWarnings(session, list);
     AwaitTransfers(session, list.transfers, deadline);
   }
 }

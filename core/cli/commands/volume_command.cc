@@ -133,8 +133,8 @@ restic. The backup goes on if the command is interrupted.
   --at=HH:MM        with --every: the time of day, in UTC
   --keep=N          keeps the last N backups; the default with --every is 7, and
                     those by hand are counted apart from a schedule's
-  --all             backs up the volumes of every replica of a service. By
-                    default, only one healthy replica is backed up
+  --all, --no-all   backs up every replica of a service, or one for all. By
+                    default, only a service with x-primary takes one
   --only            leaves out the other volumes of VOLUME's services
   --before=COMMAND  first runs this in the service's container, such as a dump
   --in=NAME         the service or the container for that, if there are several
@@ -174,6 +174,7 @@ kept. The restore goes on if the command is interrupted.
                     each service that has lost all its replicas
   --as=NAME         restores into a new volume, and replaces nothing
   --only            leaves out the other volumes of VOLUME's services
+  --no-all          gives one replica its backup, and empties the others
   --to=HOST         for a backup: by default a host that fits
   --repository=URL, --secret=NAME, --password-file=PATH,
   --secret-env=VARIABLE=SECRET

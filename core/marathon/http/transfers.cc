@@ -24,6 +24,7 @@
 #include "core/marathon/http/responses.h"
 #include "core/marathon/http/transfers.h"
 #include "core/marathon/json/field.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
 #include "core/problems/remedies.h"
 #include "core/volume_protocol/inquiry/channel.h"
@@ -151,15 +152,16 @@ absl::Status ReadBackupSettings(const Call& call, const Field& in,
                                 TransferRecord& record) {
   const BackupPlans& plans = call.engine.transfers().plans();
   const bool schedules = in["everySeconds"].present();
-  const records::BackupSettings& known =
-      (schedules && record.has_scope() ? plans.OfScope(record.scope())
-                                       : plans.Of(call.id))
-          .settings();
+  const bool backs_up = record.kind() == record.BACKUP;
+  records::BackupSettings known = plans.Of(call.id).settings();
+  if (backs_up && record.has_scope()) {
+    known = schedules ? plans.OfScope(record.scope()).settings()
+                      : plans.RememberedFor(call.id);
+  }
   records::BackupSettings& settings = *record.mutable_settings() = known;
   if (!known.has_repository()) settings.set_stop(false);
   // The tasks run as root, with any path and any secret.
   if (in.present()) RETURN_IF_ERROR(call.caller.Check(rights::kAdministerAll));
-  const bool backs_up = record.kind() == record.BACKUP;
   RefuseOtherKeys(in,
                   absl::StrCat("repository secret passwordFile secretEnv",
                                backs_up ? " everySeconds atSeconds keep live "
@@ -259,9 +261,15 @@ absl::Status CheckNoReplicaIsSetBack(const Call& call,
                                      const TransferRecord& record) {
   const RunSpecPtr app = ReplicatedUserOf(call.state(), call.id);
   if ((record.kind() != record.RESTORE && record.kind() != record.REVERT) ||
-      record.force() || record.has_scope() || !app)
+      record.force() || !app)
     return absl::OkStatus();
-  if (HasLostAllReplicas(call.state(), *app))
+  const bool has_lost_all = HasLostAllReplicas(call.state(), *app);
+  // At the root, the replicas that are not lost go on with their newer data.
+  if (record.has_scope() &&
+      (record.scope() != kRootId || has_lost_all ||
+       !HasSeparateReplicas(*app) || record.settings().every_replica()))
+    return absl::OkStatus();
+  if (has_lost_all)
     return client::Because(
         client::kLosesDataCode,
         absl::FailedPreconditionError(absl::StrCat(
@@ -276,6 +284,30 @@ absl::Status CheckNoReplicaIsSetBack(const Call& call,
           "replace', restore it with --as=NAME, or add --force. "
           "A restore of ",
           app->id, " sets back all replicas")));
+}
+
+// The backup of one replica takes the place of the others' data only if they
+// are copies of it, or are lost.
+absl::Status ChooseFateOfOthers(const Call& call, TransferRecord& record) {
+  if (!SetsServiceBack(record) || !call.body["all"].is_null())
+    return absl::OkStatus();
+  const RunSpec& app = *call.catalog().FindSpec(record.service());
+  const bool is_alone = std::ranges::all_of(
+      CopiesOfReplicas(call.state(), app), [&](const VolumeCopy* each) {
+        return ReplicaOfVolume(app, each->name) == 1;
+      });
+  const BackupPlans& plans = call.engine.transfers().plans();
+  if (is_alone || HasPrimaryCheck(app) || plans.TakesOneReplica(app) ||
+      HasLostAllReplicas(call.state(), app))
+    return absl::OkStatus();
+  record.set_keeps_others(true);
+  if (record.force()) return absl::OkStatus();
+  return client::Because(
+      client::kLosesDataCode,
+      absl::FailedPreconditionError(absl::StrCat(
+          "That backup has only one replica of ", app.id,
+          ", which has no x-primary, so the others may have different data. "
+          "Add --no-all to empty them, or --force to leave them as they are")));
 }
 
 absl::Status CheckDestination(const Call& call, const TransferRecord& record) {
@@ -428,6 +460,7 @@ absl::Status WantForPlan(const Call& call, const TransferRecord& record,
   RETURN_IF_ERROR(
       call.caller.Check(rights::Right::kAdminister, SubjectOfPlan(call.id)));
   RETURN_IF_ERROR(ReadTransferRequest(call, request));
+  RETURN_IF_ERROR(ChooseFateOfOthers(call, request.record));
   RETURN_IF_ERROR(CheckDestination(call, request.record));
   ASSIGN_OR_RETURN(const auto selected, SelectSeries(call, request));
   for (const VolumeSeries& series : selected) {
@@ -466,44 +499,21 @@ absl::Status WantWithin(const Call& call, const std::string& key,
   return WantForPlan(of_plan, record, wanted);
 }
 
-// Whether the replicas of a service are independent, by its schedule.
-bool TakesEveryReplica(const BackupPlans& plans, const State& state,
-                       const RunSpec& service) {
-  return std::ranges::any_of(
-             CopiesOfReplicas(state, service),
-             [&](const VolumeCopy* copy) {
-               return plans.Of(copy->name).settings().every_replica();
-             }) &&
-         plans.Of(ReplicasKey(service.id)).settings().every_seconds() == 0;
-}
-
 // The plans of a service or a project, each with the service whose replicas it
 // stands for.
 std::map<std::string, std::string> PlansWithin(const Call& call) {
   const BackupPlans& plans = call.engine.transfers().plans();
-  const bool schedules = !call.body["settings"]["everySeconds"].is_null();
-  const json::Value& all = call.body["all"];
-  const bool every_replica =
-      all.is_null()
-          ? schedules && plans.OfScope(call.id).settings().every_replica()
-          : all.AsBool();
+  const auto takes_one = [&](const RunSpec& service) {
+    if (!call.body["all"].is_null()) return !call.body["all"].AsBool();
+    if (!call.body["settings"]["everySeconds"].is_null())
+      return AreCopies(service, plans.OfScope(call.id).settings());
+    const std::string backup(call.body["backup"].AsString());
+    return backup.empty() ? plans.TakesOneReplica(service)
+                          : plans.RestoresOneReplica(service, backup);
+  };
   std::map<std::string, std::string> found;
-  for (const std::string& key : plans.KeysWithin(call.id, every_replica)) {
-    const std::string id = SubjectOfPlan(key);
-    if (!IsReplicasKey(key)) {
-      found[key] = "";
-    } else if (schedules || !all.is_null() ||
-               std::ranges::count(plans.HistoryOf(key, key).backups(),
-                                  call.body["backup"].AsString()) > 0 ||
-
-               !TakesEveryReplica(plans, call.state(),
-                                  *call.catalog().FindSpec(id))) {
-      found[key] = id;
-    } else {
-      for (const std::string& each : plans.KeysWithin(id, true))
-        found[each] = "";
-    }
-  }
+  for (const std::string& key : plans.KeysWithin(call.id, takes_one))
+    found[key] = IsReplicasKey(key) ? SubjectOfPlan(key) : "";
   return found;
 }
 
@@ -544,6 +554,20 @@ std::string OwnScheduleText(const Call& call, const std::string& key) {
                       " and repeat this command");
 }
 
+void NoteHostPathsLeftOut(const Call& call, WantedTransfers& wanted) {
+  for (const auto& [id, spec] : call.catalog().specs()) {
+    if (!IsWithin(id, call.id)) continue;
+    for (const Mount& mount : MountsOf(*spec)) {
+      const auto* host = mount.As<Mount::HostPath>();
+      if (host == nullptr || mount.read_only || !host->path.starts_with('/'))
+        continue;
+      wanted.left_out.push_back(
+          absl::StrCat(host->path, ", to which ", id,
+                       " may write, is no volume, and is not backed up"));
+    }
+  }
+}
+
 absl::Status WantBackupsWithin(const Call& call, WantedTransfers& wanted) {
   BackupPlans& plans = call.engine.transfers().plans();
   const bool schedules = !call.body["settings"]["everySeconds"].is_null();
@@ -565,8 +589,10 @@ absl::Status WantBackupsWithin(const Call& call, WantedTransfers& wanted) {
           WithoutPasswords(former, former), ", but are no longer listed"));
     }
   }
+  if (wanted.transfers.empty() && wanted.left_out.empty())
+    return NoSuchVolume(call);
+  NoteHostPathsLeftOut(call, wanted);
   if (!wanted.transfers.empty()) return absl::OkStatus();
-  if (wanted.left_out.empty()) return NoSuchVolume(call);
   // All have their own schedules, so no backup can try these settings out.
   TransferRequest request;
   request.record.set_scope(call.id);
@@ -695,7 +721,7 @@ bool NamesScope(const Call& call) {
   return SeriesOf(call.state(), call.id).empty() &&
          !FindKeptCopy(call.state(), call.id, copy).agent &&
          (std::ranges::any_of(call.catalog().specs(), is_within) ||
-          !call.engine.transfers().plans().KeysWithin(call.id, true).empty());
+          !PlansWithin(call).empty());
 }
 
 absl::Status WantTransfers(const Call& call, WantedTransfers& wanted) {

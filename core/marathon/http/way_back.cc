@@ -24,9 +24,11 @@ void FindLastBackup(const Call& call, const std::string& volume,
   if (lost) {
     keys = plans.SourcesFor(*lost);
     found.several_backups =
+        plans.TakesOneReplica(*lost) &&
         std::ranges::count_if(keys, std::not_fn(IsReplicasKey)) > 1 &&
         !IsReplicasKey(keys.front());
-    keys.push_back(ReplicasKey(lost->id));
+    keys.push_back(plans.TakesOneReplica(*lost) ? ReplicasKey(lost->id)
+                                                : volume);
   } else if (IsNamedSeries(series.id)) {
     for (const auto& [key, plan] : plans.all()) {
       if (!IsReplicasKey(key) &&
@@ -107,6 +109,9 @@ client::VolumeRecord FindWayBack(const Call& call, const std::string& volume,
     }
     return found;
   }
+  // A replacement would begin empty, and the others may not have its data.
+  const bool stands_alone =
+      !service || !call.engine.transfers().plans().TakesOneReplica(*service);
   if (service) {
     const int index = ReplicaOfVolume(*service, volume);
     found.replica = ReplicaName(service->id, index);
@@ -117,7 +122,7 @@ client::VolumeRecord FindWayBack(const Call& call, const std::string& volume,
   } else {
     service = ServiceLeftWithoutData(state, volume);
   }
-  if (service || found.replica.empty())
+  if (service || stands_alone)
     FindLastBackup(call, volume, *series, service, found);
   FindFailedRestore(call, *series, service, found);
   for (std::string* name : {&found.backup_of, &found.failed_restore_of}) {

@@ -14,8 +14,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/marathon/state/instance.h"
+#include "core/marathon/state/volume_copy.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {
@@ -65,6 +67,7 @@ struct Reservation {
   int index = 0;       // The Instance::index of all launches on it.
   // As in VolumeCopy. If set, the reservation stays beyond `expires_at`.
   bool has_later_writes = false;
+  std::vector<VolumeCopy::Gap> gaps = {};  // As in VolumeCopy.
 
   const std::string& series() const { return origin.empty() ? id : origin; }
   bool retained() const { return expires_at.has_value(); }

@@ -222,6 +222,25 @@ ServiceRecord ReadServiceRecord(const records::Workload& record) {
   return service;
 }
 
+template <typename Record>
+void WriteGaps(const std::vector<VolumeCopy::Gap>& gaps, Record& record) {
+  for (const VolumeCopy::Gap& gap : gaps) {
+    records::VolumeCopy::Gap& out = *record.add_gaps();
+    out.set_from(Nanos(gap.from));
+    if (gap.until) out.set_until(Nanos(*gap.until));
+  }
+}
+
+template <typename Record>
+std::vector<VolumeCopy::Gap> ReadGaps(const Record& record) {
+  std::vector<VolumeCopy::Gap> gaps;
+  for (const records::VolumeCopy::Gap& gap : record.gaps()) {
+    gaps.push_back({Time(gap.from())});
+    if (gap.has_until()) gaps.back().until = Time(gap.until());
+  }
+  return gaps;
+}
+
 }  // namespace
 
 std::string EncodeFramework(const std::string& id) {
@@ -482,6 +501,7 @@ std::string EncodeReservation(const Reservation& reservation) {
     record.set_copy(static_cast<uint32_t>(reservation.copy));
   if (!reservation.origin.empty()) record.set_origin(reservation.origin);
   if (reservation.index > 0) record.set_index(reservation.index);
+  WriteGaps(reservation.gaps, record);
   if (reservation.expires_at) {
     record.set_expires_at(Nanos(*reservation.expires_at));
     record.set_definition(EncodeSpec(*reservation.spec));
@@ -528,7 +548,8 @@ absl::StatusOr<Reservation> DecodeReservation(std::string id,
       .copy = static_cast<Reservation::Copy>(record.copy()),
       .origin = record.origin(),
       .index = record.index(),
-      .has_later_writes = record.has_later_writes()};
+      .has_later_writes = record.has_later_writes(),
+      .gaps = ReadGaps(record)};
   if (record.has_expires_at()) {
     ASSIGN_OR_RETURN(reservation.spec, DecodeSpec(record.definition()));
     reservation.expires_at = Time(record.expires_at());
@@ -548,11 +569,7 @@ std::string EncodeVolumeCopy(const VolumeCopy& copy) {
   if (copy.expires_at) record.set_expires_at(Nanos(*copy.expires_at));
   if (copy.deleted_at) record.set_deleted_at(Nanos(*copy.deleted_at));
   if (copy.has_later_writes) record.set_has_later_writes(true);
-  for (const VolumeCopy::Gap& gap : copy.gaps) {
-    records::VolumeCopy::Gap& out = *record.add_gaps();
-    out.set_from(Nanos(gap.from));
-    if (gap.until) out.set_until(Nanos(*gap.until));
-  }
+  WriteGaps(copy.gaps, record);
   return record.SerializeAsString();
 }
 
@@ -574,10 +591,7 @@ absl::StatusOr<VolumeCopy> DecodeVolumeCopy(std::string id,
   if (record.has_expires_at()) copy.expires_at = Time(record.expires_at());
   if (record.has_deleted_at()) copy.deleted_at = Time(record.deleted_at());
   copy.has_later_writes = record.has_later_writes();
-  for (const records::VolumeCopy::Gap& gap : record.gaps()) {
-    copy.gaps.push_back({Time(gap.from())});
-    if (gap.has_until()) copy.gaps.back().until = Time(gap.until());
-  }
+  copy.gaps = ReadGaps(record);
   return copy;
 }
 

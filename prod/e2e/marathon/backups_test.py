@@ -7,7 +7,8 @@ import unittest
 
 from prod.e2e.harness import rights
 from prod.e2e.marathon.fixture import FAILED
-from prod.e2e.marathon.transfer_fixture import PERSISTENT, BackupTest, writer
+from prod.e2e.marathon.transfer_fixture import (
+    NAMED, PERSISTENT, BackupTest, writer)
 
 
 class ErrorsTest(BackupTest):
@@ -48,10 +49,39 @@ class ErrorsTest(BackupTest):
         self.await_log("+")
 
 
+class ContentsTest(BackupTest):
+    def test_each_replica_without_a_primary_gets_its_own_rows_back(self):
+        self.deploy("PUT", "/v2/apps/db/store", {
+            **writer(data={"external": {"name": "rows-{{.Task.Slot}}"}}),
+            "instances": 2, "labels": {"QUORATE_INDEXED": "true"},
+            "constraints": [["hostname", "MAX_PER", "2"]]})
+        names = "/db/rows-1", "/db/rows-2"
+        for name in names:
+            (self.named(name) / "row").write_text(name)
+        self.mesos("volume", "backup", "db", "--every=1d", *self.flags)
+        for name in names:
+            (self.named(name) / "row").unlink()
+        self.mesos("volume", "restore", "db", "--backup=latest")
+        self.assertEqual(
+            {each["name"]: (self.directory(each) / "row").read_text()
+             for each in self.get("/v2/quorate/volumes")["volumes"]
+             if each["state"] == "in-use"}, {name: name for name in names})
+
+    def test_a_backup_without_files_neither_removes_nor_hides_one(self):
+        self.start(data=NAMED)
+        backup = "volume", "backup", "db/rows", "--keep=1", *self.flags
+        self.mesos(*backup)
+        (self.directory() / "log").unlink()
+        self.mesos(*backup)
+        output = self.mesos("volume", "restore", "db/rows", "--backup=latest",
+                            status=FAILED)
+        self.assertEqual(output.count("--backup="), 2)
+
+
 class NoPauseTest(BackupTest):
     AGENT_FLAGS = ("--launcher=posix",)
 
-    def test_a_command_neither_tears_the_files_nor_hides_its_limits(self):
+    def test_a_command_neither_tears_the_files_nor_hides_a_failure(self):
         """The app finds no bash."""
         if subprocess.run(["sh", "-c", "set -o pipefail"],
                           stderr=subprocess.DEVNULL).returncode == 0:
@@ -60,11 +90,12 @@ class NoPauseTest(BackupTest):
         self.deploy("PUT", "/v2/apps/db/store", {
             **writer(data=PERSISTENT), "env": {"PATH": str(self.folder)}})
         self.await_log("+")
-        output = self.mesos("volume", "backup", "db/store", *self.flags,
-                            "--before=false | true")
+        backup = "volume", "backup", "db/store", *self.flags
+        self.assertIn("--before exited with 1", self.mesos(
+            *backup, "--before=false | true", status=FAILED))
+        output = self.mesos(*backup, "--before=true | true")
         self.assertIn("its users were stopped instead of a pause", output)
         self.await_log("+-+")
-        self.assertIn("only the last command of a pipeline", output)
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@ from concurrent import futures
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.images.registry import Registry, busybox_layer
 from prod.e2e.images.single_agent import isolate_or_skip
-from prod.e2e.marathon.transfer_fixture import ToolsTest
+from prod.e2e.marathon.transfer_fixture import NAMED, ToolsTest
 
 FILE = """name: db
 volumes: {rows: {}}
@@ -29,6 +29,29 @@ def setUpModule():
 
 class ServiceTest(ToolsTest):
     AGENT_FLAGS = ("--containerizers=docker,mesos",)
+    FRAMEWORKS = ("marathon", "chronos")
+
+    def test_an_app_runs_while_its_backup_waits_for_a_job(self):
+        registry = Registry(self.folder / "registry")
+        self.addCleanup(registry.stop)
+        self.start(data=NAMED)
+        chronos = f"--chronos=http://{HOST}:{self.cluster.layout.chronos_port}"
+        self.mesos("deploy", "-", chronos, stdin={
+            "name": "report", "schedule": "R1//P1D", "disk": 1, "retries": 0,
+            "command": "printf '' > /data/began; exec sleep 600",
+            "container": {
+                "image": registry.push("report", [busybox_layer()]),
+                "volumes": [{"containerPath": "/data", "mode": "RW",
+                             "external": {"name": "/db/rows"}}]}})
+        await_true("the job runs", (self.directory() / "began").exists)
+        self.mesos("volume", "backup", "db/rows", "--stop", "--detach",
+                   *self.flags)
+        await_true("it names the job", lambda: "'mesos stop job:report'"
+                   in self.mesos("volume", "transfers"))
+        self.await_log("+")
+        self.command("stop", "job:report", chronos)
+        self.assertEqual(self.await_transfer()["error"], "")
+        self.await_log("+-+")
 
     def test_a_restarted_container_and_its_sessions_are_frozen(self):
         registry = Registry(self.folder / "registry")

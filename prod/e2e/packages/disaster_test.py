@@ -283,12 +283,12 @@ class SharedLocationTest(unittest.TestCase):
             self.shell(each)
         self.assertFalse(file.exists())
         self.assertEqual(len(list(self.shared.glob("*.backup"))), 2)
-        # The original may still run, so only the third backup removes its own.
-        self.assertEqual(self.snapshots() & {lost, new}, {lost, new})
+        # The original's backups stay for as long as its schedule keeps them.
         for each in [*self.SCHEDULES, *self.SCHEDULES]:
             self.shell(each)
-        self.assertEqual(self.snapshots() & {lost, new}, {new})
-        self.assertEqual(self.snapshots("shop_rows") & {rows, empty}, {empty})
+        self.assertEqual(self.snapshots() & {lost, new}, {lost, new})
+        self.assertEqual(self.snapshots("shop_rows") & {rows, empty},
+                         {rows, empty})
 
 
 if __name__ == "__main__":

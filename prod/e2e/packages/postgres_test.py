@@ -112,7 +112,9 @@ class PostgresTest(unittest.TestCase):
             f"! mesos replace {self.primary()['name']}"))
         standby = next(each for each in self.replicas() if not each["primary"])
         before = self.etcd_members()
-        self.shell("mesos replace ledger/etcd-1\n"
+        follower = next(each for each in self.replicas("etcd")
+                        if not each["primary"])
+        self.shell(f"mesos replace {follower['name']}\n"
                    f"mesos replace {standby['name']}")
         after = self.etcd_members()
         self.assertEqual((len(after), len(after & before)), (3, 2))

@@ -111,6 +111,8 @@ services:
           $$(etcdctl member list | grep -vm 1 $$ETCD_NAME | cut -d , -f 1)'
     deploy:
       replicas: 3
+    # This also tells a backup that the members are copies of each other.
+    x-primary: {port: 2379, path: /v2/stats/leader}
     healthcheck:
       test: [CMD, etcdctl, endpoint, health]
       interval: 5s

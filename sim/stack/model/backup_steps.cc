@@ -44,10 +44,24 @@ Facts FactsOfVolume(Model& m, const Volume& volume, bool with_trials) {
   return facts;
 }
 
+// Whether one replica may stand for the others.
+bool MayHaveCopies(Model& m, const Project& project) {
+  return m.data.projects_with_copies.contains(project.name) ||
+         std::ranges::any_of(project.releases, [](const auto& each) {
+           return each.second.has_primary;
+         });
+}
+
 }  // namespace
 
 Facts FactsOf(Model& m, const Volume& volume) {
   return FactsOfVolume(m, volume, /*with_trials=*/false);
+}
+
+Facts UnlessLatestIsClear(const Volume& volume) {
+  return If(volume.may_be_missing || volume.requested.contains(0) ||
+                std::ranges::count(volume.found, 0) > 1,
+            kLosesData);
 }
 
 Facts UnlessItHasVolumes(const Project& project) {
@@ -149,9 +163,12 @@ bool BackUpProject(Model& m) {
       facts |= FactsOfVolume(m, each, /*with_trials=*/true);
   }
 
+  const bool takes_all = m.Chance(25);
+  const bool takes_one = !takes_all && m.Chance(40);
+  if (takes_one) m.data.projects_with_copies.insert(project.name);
   std::string line =
       absl::StrCat("volume backup /", project.name, kRepository, " --no-stop",
-                   m.Chance(25) ? " --all" : " --no-all");
+                   takes_all ? " --all" : "", takes_one ? " --no-all" : "");
   if (schedules)
     absl::StrAppend(&line, " --keep=3 --every=", kPeriod / 1s, "secs",
                     m.Chance(30) ? " --at=00:00" : "");
@@ -160,10 +177,16 @@ bool BackUpProject(Model& m) {
   if (schedules) scheduled.insert(project.name);
   for (const auto& [name, each] : m.data.volumes) {
     // A new schedule leaves a busy volume to its next period.
-    if (!schedules && &m.ProjectOf(name) == &project && !each.writer->ended &&
-        each.writer->started < began)
-      m.checks.Always("the backup of a project has all of its services",
-                      m.data.backed_up_at[each.app] >= began, name);
+    if (schedules || &m.ProjectOf(name) != &project || each.writer->ended ||
+        each.writer->started >= began)
+      continue;
+    m.checks.Always("the backup of a project has all of its services",
+                    m.data.backed_up_at[each.app] >= began, name);
+    if (each.replica > 0 && !each.has_log &&
+        (takes_all || !MayHaveCopies(m, project)))
+      m.checks.Always("a backup has each replica, unless they are copies",
+                      HasBackup(each) && each.backups.back().began >= began,
+                      name);
   }
   return true;
 }
@@ -202,9 +225,10 @@ void BackUpService(Model& m) {
         return name == NameOf(volume->app) &&
                project.ReleaseOf(each).storage == Storage::kNone;
       });
-  m.Completes(
-      absl::StrCat("volume backup ", volume->app, kRepository, " --no-stop"),
-      FactsOf(m, *volume) | If(has_none, kMissing));
+  m.data.projects_with_copies.insert(project.name);
+  m.Completes(absl::StrCat("volume backup ", volume->app, kRepository,
+                           " --no-stop --no-all"),
+              FactsOf(m, *volume) | If(has_none, kMissing));
 }
 
 // The user deletes a volume by mistake, and its service goes on without data.
@@ -236,6 +260,12 @@ bool BeginEmpty(Model& m) {
       std::ranges::count(ListedBackups(m, *volume), former) > 0;
   m.checks.WhenCalm("an empty volume's backups displace none of its data",
                     began, is_kept, former);
+  m.Succeeds(absl::StrCat("volume restore ", volume->name, kRepository,
+                          " --backup=latest --as=", volume->name, "-trial"),
+             FactsOf(m, *volume) | kLosesData);
+  m.checks.WhenCalm("the latest backup does not hide earlier data", began,
+                    absl::StrContains(m.last_output, "and --backup="),
+                    m.last_output);
   return true;
 }
 

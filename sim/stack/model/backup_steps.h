@@ -19,6 +19,8 @@ const Backup& LatestOf(const Volume& volume);
 // The ids of its own backups that Marathon lists, oldest first.
 std::vector<std::string> ListedBackups(Model& m, const Volume& volume);
 Facts FactsOf(Model& m, const Volume& volume);
+// "latest" is refused if the volume may have begun empty after some backup.
+Facts UnlessLatestIsClear(const Volume& volume);
 // A project's commands cover only the volumes that its services mount.
 Facts UnlessItHasVolumes(const Project& project);
 std::string AnyForce(Model& m);

@@ -57,6 +57,12 @@ bool HasBackupsOfOtherCopies(Model& m) {
       });
 }
 
+bool HasOutlivedItsSchedule(Model& m, const std::string& id) {
+  const auto& kept_until = m.data.cluster_backups.kept_until;
+  return kept_until.contains(id) &&
+         kept_until.at(id) < m.stack.mesos.backups.now;
+}
+
 // `earlier` has the files from before the cluster's latest snapshot.
 void CheckBesideOtherCopies(Model& m,
                             const std::map<std::string, std::string>& earlier,
@@ -75,6 +81,11 @@ void CheckBesideOtherCopies(Model& m,
                          !known.of_other_copies.empty();
   m.checks.Always("no backup is removed while another copy may run",
                   !is_recent || restic.files.size() == earlier.size() + 1);
+  for (const std::string& id : known.of_other_copies) {
+    if (earlier.contains(id) && !HasOutlivedItsSchedule(m, id))
+      m.checks.Always("a copy does not cut the retention of another short",
+                      restic.files.contains(id), id);
+  }
   if (counts)
     m.checks.Always(
         "a backup reports another copy just while that runs",
@@ -144,11 +155,16 @@ void TryScheduledClusterBackup(Model& m, int keep) {
                          : attempt.snapshot.empty());
   if (is_regular && !attempt.snapshot.empty())
     known.by_day[site.now] = attempt.snapshot;
+  if (!attempt.snapshot.empty())
+    known.kept_until[attempt.snapshot] =
+        site.now + (keep > 0 ? keep : known.keep) * kBackupDay;
   if (attempt.counts) known.days_since_success = 0;
   if (attempt.counts && keep > 0) known.keep = keep;
   while (known.keep > 0 && std::ssize(known.by_day) > known.keep) {
     const std::string id = known.by_day.extract(known.by_day.begin()).mapped();
     if (attempt.has_succeeded &&
+        (!known.of_other_copies.contains(id) ||
+         HasOutlivedItsSchedule(m, id)) &&
         (!may_keep_more || (known.since_other_copy >= kBackupsAfterCopy &&
                             known.keep >= kBackupsAfterCopy)))
       m.checks.Always("a backup beyond --keep is removed",

@@ -81,6 +81,8 @@ struct ClusterBackups {
   std::set<std::string> foreign;  // The snapshots of the other cluster.
   // The snapshots of this cluster's other copies, before or beside it.
   std::set<std::string> of_other_copies;
+  // Until when a schedule would keep each of its snapshots.
+  std::map<std::string, int64_t> kept_until;
   int since_other_copy = 0;  // Its own backups after the last of those.
   bool has_rival = false;    // A copy of a later generation has a backup.
   uint32_t generation = 0;   // That of its last backup.
@@ -111,7 +113,8 @@ class Data {
   std::map<std::string, io::Instant> backed_up_at;
   // While this is set, it decides the fate of each task of a transfer.
   std::function<TaskFate()> fate;
-  std::set<std::string> scheduled_projects;  // Others may be scheduled too.
+  std::set<std::string> scheduled_projects;    // Others may be scheduled too.
+  std::set<std::string> projects_with_copies;  // The user has said --no-all.
   OtherCluster other_cluster;
   ClusterBackups cluster_backups;
   // Whether another copy of the cluster, before or beside it, may have backups

@@ -55,7 +55,7 @@ void CheckNamedMigration(Model& m, const Volume& volume, const Backup& backup) {
   const Project& project = m.ProjectOf(volume.app);
   const auto& faults = m.stack.world.faults();
   if (faults.of(Fault::kClockJump) + faults.of(Fault::kClockOffset) > 0 ||
-      volume.is_persistent || !project.state.contains(kMigration))
+      !project.state.contains(kMigration))
     return;
   const Instance* last = nullptr;
   for (const Instance& each : m.stack.instances.history()) {
@@ -97,7 +97,8 @@ void SetBack(Model& m, Volume& volume, const std::string& flags, Rows rows,
   if (!CompletesOn(m, volume, before,
                    absl::StrCat("volume restore ", volume.name, flags,
                                 forces ? " --force" : ""),
-                   facts | If(volume.replica > 0 && !forces, kLosesData)))
+                   facts | If(volume.replica > 0 && !forces, kLosesData) |
+                       (is_latest ? UnlessLatestIsClear(volume) : 0)))
     return;
   if (backup != nullptr && facts == 0) CheckNamedMigration(m, volume, *backup);
   if (!Inspect(m, volume)) return;
@@ -286,14 +287,14 @@ bool RestoreService(Model& m) {
     if (each->name == backup.volume || each->replica == 1 || !is_whole)
       each->requested.merge(Rows(backup.rows));
   }
-  if (!m.Completes(
-          absl::StrCat("volume restore ", app, kRepository,
-                       " --backup=", backup.id, is_off ? " --host_is_off" : ""),
-          facts | If(!is_whole, kMissing) |
-              If(!m.ProjectOf(app).state.contains(NameOf(app)) ||
-                     (facts & kDeploying) != 0,
-                 kNoVersion | kMissing) |
-              If(m.data.volumes.size() > replicas.size(), kInUse)))
+  if (!m.Completes(absl::StrCat("volume restore ", app, kRepository,
+                                " --no-all --backup=", backup.id,
+                                is_off ? " --host_is_off" : ""),
+                   facts | If(!is_whole, kMissing) |
+                       If(!m.ProjectOf(app).state.contains(NameOf(app)) ||
+                              (facts & kDeploying) != 0,
+                          kNoVersion | kMissing) |
+                       If(m.data.volumes.size() > replicas.size(), kInUse)))
     return true;
   // Its former data must not return with its host.
   if (lost != nullptr && lost->writer->ended)
@@ -312,7 +313,8 @@ bool RestoreProject(Model& m) {
   Facts facts = UnlessItHasVolumes(project);
   for (auto& [name, each] : m.data.volumes) {
     if (&m.ProjectOf(name) != &project) continue;
-    facts |= FactsOf(m, each) | If(each.replica > 0, kLosesData);
+    facts |= FactsOf(m, each) | If(each.replica > 0, kLosesData) |
+             UnlessLatestIsClear(each);
     const bool was_given_up = each.may_be_given_up;
     PermitRestoreOfLost(m, each);
     each.may_be_given_up = was_given_up;
@@ -331,9 +333,12 @@ bool RestoreProject(Model& m) {
 bool RestoreLostVolumes(Model& m) {
   const bool is_off = m.Chance(70);
 
-  const Facts facts =
+  Facts facts =
       FactsOfAll(m) | If(m.stack.faults.lasting().has_value(), kNeedsLost);
   for (auto& [name, volume] : m.data.volumes) {
+    // One lost replica alone is set back only by force.
+    if (volume.writer->ended || !m.IsInTouch(*volume.writer->host))
+      facts |= If(volume.replica > 0, kLosesData) | UnlessLatestIsClear(volume);
     if (is_off && m.is_authorized() &&
         (volume.writer->ended || !m.IsInTouch(*volume.writer->host)))
       PermitRestoreOfLost(m, volume);
@@ -350,6 +355,7 @@ bool RestoreUnderANewName(Model& m) {
   Facts facts = FactsOf(m, *volume);
   Backup backup = AnyBackup(m, *volume);
   facts |= FactsOfFinding(*volume, backup);
+  if (backup.id == "latest") facts |= UnlessLatestIsClear(*volume);
   const size_t backups = volume->backups.size();
   std::string name = absl::StrCat(volume->name, "-trial", m.Draw(0, 999999));
   const std::string line =
@@ -434,8 +440,8 @@ bool RestoreAfterLoss(Model& m) {
   volume->may_be_given_up = true;
   SetBack(m, *volume, flags + " --host_is_off", LatestOf(*volume).rows,
           facts | kTransfer);
-  if (!was_there || facts != 0 || m.overlaps() ||
-      m.stack.product.hosts.Beside(host).size() > 1)
+  if (!was_there || (facts | UnlessLatestIsClear(*volume)) != 0 ||
+      m.overlaps() || m.stack.product.hosts.Beside(host).size() > 1)
     return true;
   m.checks.Await("the volume of a lost host is restored", 1min, [&] {
     return volume->found.size() > findings || !m.checks.HasOnlyFaultAt(lost_at)

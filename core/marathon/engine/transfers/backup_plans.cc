@@ -7,6 +7,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/backup/schedule.h"
 #include "core/http/message.h"
 #include "core/marathon/engine/transfers/repository.h"
@@ -220,6 +221,54 @@ bool BackupPlans::MayCreateRepository(const records::Transfer& backup) const {
                .has_last_success());
 }
 
+bool BackupPlans::MayBeLocal(const std::string& location) const {
+  const std::string path =
+      absl::StrCat(absl::StripPrefix(location, "local:"), "/");
+  return IsDirectory(location) &&
+         std::ranges::none_of(context_.engine.options.shared_paths,
+                              [&](const std::string& shared) {
+                                return path.starts_with(absl::StrCat(
+                                    absl::StripSuffix(shared, "/"), "/"));
+                              });
+}
+
+void BackupPlans::WarnOfBackupsLeftBehind(records::Transfer& move,
+                                          const Agent& from) {
+  for (auto& [key, plan] : plans_) {
+    if (!MayBeLocal(plan.settings().repository())) continue;
+    for (SeriesHistory& history : *plan.mutable_series()) {
+      if (history.backups().empty() ||
+          (history.id() != move.series() && !CopiesVolume(move, history.id()) &&
+           !CopiesVolume(move, history.last_volume())))
+        continue;
+      if (!history.has_host()) {
+        history.set_host(from.name());
+        Save(key);
+      }
+      move.add_warnings(absl::StrCat(
+          "the backups of ", SubjectOfPlan(key), " are in a directory of ",
+          history.host(),
+          ", and do not move; unless the hosts share it, copy it to the new "
+          "host or choose another --repository, or further backups fail"));
+    }
+  }
+}
+
+std::string BackupPlans::HintAtHostOfBackups(
+    const records::Transfer& transfer) const {
+  const std::string& location = transfer.settings().repository();
+  const std::string& host =
+      HistoryOf(PlanOf(transfer), BackupSeriesOf(transfer)).host();
+  if (host.empty() || !MayBeLocal(location) ||
+      location != Of(PlanOf(transfer)).settings().repository())
+    return "";
+  return absl::StrCat("; the last backup went to that directory on ", host,
+                      ", so copy it from there",
+                      transfer.kind() == transfer.RESTORE
+                          ? ", or add --to=" + host
+                          : ", or choose another --repository");
+}
+
 void BackupPlans::BecomeNewCopy() {
   int64_t former = 0;
   if (!absl::SimpleAtoi(copy_, &former)) former = 0;
@@ -283,7 +332,7 @@ void BackupPlans::ChooseOrigin(records::Transfer& backup) {
     backup.set_origin(backup.single() ? "" : backup.id());
   } else if (std::ranges::any_of(history.emptied_volumes(),
                                  std::bind_front(CopiesVolume, backup))) {
-    backup.set_origin(backup.id());
+    backup.set_origin(backup.id() + kEmptiedSuffix);
     backup.add_warnings(
         "a volume has begun empty since the last backup, so the earlier "
         "backups are kept for good");
@@ -368,6 +417,9 @@ void BackupPlans::NoteGoodBackup(const records::Transfer& backup,
   *history.mutable_warnings() = backup.warnings();
   history.set_origin(backup.origin());
   const State& state = context_.engine.state;
+  for (const VolumeSeries& each : SeriesOf(state, backup.volume())) {
+    if (each.copy == backup.source()) history.set_host(each.agent->name());
+  }
   const RunSpecPtr app =
       backup.has_plan() ? state.catalog.FindSpec(backup.service()) : nullptr;
   // A replica that is healthy beside the one that was backed up has its data.

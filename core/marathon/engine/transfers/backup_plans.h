@@ -8,6 +8,7 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_BACKUP_PLANS_H_
 #define QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_BACKUP_PLANS_H_
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -35,6 +36,10 @@ std::string AttemptOf(const records::Transfer& transfer);
 // The backup that it makes or restores.
 const std::string& BackupIdOf(const records::Transfer& transfer);
 
+// Whether one replica's backup may stand for all. The settings have the user's
+// word, if there is one. Otherwise only a primary shows that they are copies.
+bool AreCopies(const RunSpec& service, const records::BackupSettings& settings);
+
 class BackupPlans {
  public:
   using Plans = std::map<std::string, records::BackupPlan>;
@@ -57,9 +62,18 @@ class BackupPlans {
   // The other volumes in a backup of the named volume.
   std::set<std::string> BackedUpWith(const std::string& name) const;
   // The keys of plans that together cover the volumes of a service or a group.
-  // With `every_replica`, none of them is a ReplicasKey.
-  std::vector<std::string> KeysWithin(const std::string& scope,
-                                      bool every_replica) const;
+  // A service has its ReplicasKey among them if it `takes_one` replica.
+  std::vector<std::string> KeysWithin(
+      const std::string& scope,
+      const std::function<bool(const RunSpec&)>& takes_one) const;
+  // What a backup of the service by hand does, unless the user chooses.
+  bool TakesOneReplica(const RunSpec& service) const;
+  // The same for a restore. `backup` is an id, or "latest".
+  bool RestoresOneReplica(const RunSpec& service,
+                          const std::string& backup) const;
+  // The settings of the plan. Until a replica's volume has any, it has those
+  // that were remembered for its service, without a schedule.
+  records::BackupSettings RememberedFor(const std::string& key) const;
   // The keys that have backups of the service's replicas, the latest first.
   std::vector<std::string> SourcesFor(const RunSpec& service) const;
 
@@ -77,6 +91,11 @@ class BackupPlans {
   // Whether this backup may create its repository. One that was created and is
   // missing, as on a share that is not mounted, is an error.
   bool MayCreateRepository(const records::Transfer& backup) const;
+
+  // A directory that the hosts do not share stays on `from`.
+  void WarnOfBackupsLeftBehind(records::Transfer& move, const Agent& from);
+  // A clause for the error of a transfer that has found no backup, or "".
+  std::string HintAtHostOfBackups(const records::Transfer& transfer) const;
 
   // Marathon's store has just been restored from a backup.
   void BecomeNewCopy();
@@ -106,6 +125,7 @@ class BackupPlans {
   int64_t LastTimeOf(const std::string& key, const VolumeSeries& series) const;
   // The wall clock less the monotonic one, in seconds.
   int64_t ClockOffset() const;
+  bool MayBeLocal(const std::string& location) const;
   void Remember(const records::Transfer& backup);
   void NoteGoodBackup(const records::Transfer& backup,
                       records::BackupPlan::Series& history) const;

@@ -8,6 +8,7 @@
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/state/replicas.h"
@@ -25,6 +26,10 @@ std::set<std::string> NamedVolumesWithin(const State& state,
     if (!IsWithin(id, scope)) continue;
     for (std::string& name : NamedVolumesOf(*spec))
       used.insert(std::move(name));
+    // A service that is stopped or scaled down still has all its data.
+    if (!HasSeparateReplicas(*spec)) continue;
+    for (const VolumeCopy* copy : CopiesOfReplicas(state, *spec))
+      used.insert(copy->name);
   }
   for (const auto& [id, copy] : state.volume_copies) {
     if (copy.goal == VolumeCopy::Goal::kCurrent &&
@@ -69,6 +74,51 @@ bool IsReplicasKey(const std::string& key) {
 
 std::string SubjectOfPlan(const std::string& key) {
   return std::string(absl::StripSuffix(key, kReplicasSuffix));
+}
+
+bool AreCopies(const RunSpec& service,
+               const records::BackupSettings& settings) {
+  return settings.has_every_replica() ? !settings.every_replica()
+                                      : HasPrimaryCheck(service);
+}
+
+bool BackupPlans::TakesOneReplica(const RunSpec& service) const {
+  const records::BackupSettings& known = Of(ReplicasKey(service.id)).settings();
+  return known.every_seconds() > 0 ||
+         (AreCopies(service, known) &&
+          std::ranges::none_of(CopiesOfReplicas(context_.engine.state, service),
+                               [this](const VolumeCopy* copy) {
+                                 const records::BackupPlan& own =
+                                     Of(copy->name);
+                                 return own.has_scope() ||
+                                        own.settings().every_replica();
+                               }));
+}
+
+// The service may have been backed up in the other way until recently.
+bool BackupPlans::RestoresOneReplica(const RunSpec& service,
+                                     const std::string& backup) const {
+  const std::vector<std::string> keys = SourcesFor(service);
+  if (backup == "latest" && !keys.empty() && IsReplicasKey(keys.front()) &&
+      !HasPrimaryCheck(service))
+    return true;
+  return TakesOneReplica(service) ||
+         std::ranges::any_of(keys, [&](const std::string& key) {
+           return std::ranges::count(HistoryOf(key, key).backups(), backup) > 0;
+         });
+}
+
+records::BackupSettings BackupPlans::RememberedFor(
+    const std::string& key) const {
+  if (Of(key).settings().has_repository()) return Of(key).settings();
+  for (const auto& [id, spec] : context_.engine.state.catalog.specs()) {
+    if (ReplicaOfVolume(*spec, key) == 0) continue;
+    records::BackupSettings settings = Of(ReplicasKey(id)).settings();
+    settings.clear_every_seconds();
+    settings.clear_every_replica();
+    return settings;
+  }
+  return Of(key).settings();
 }
 
 // A healthy replica comes first, then one that has not begun empty since the
@@ -116,15 +166,16 @@ std::set<std::string> BackupPlans::BackedUpWith(const std::string& name) const {
   return names;
 }
 
-std::vector<std::string> BackupPlans::KeysWithin(const std::string& scope,
-                                                 bool every_replica) const {
+std::vector<std::string> BackupPlans::KeysWithin(
+    const std::string& scope,
+    const std::function<bool(const RunSpec&)>& takes_one) const {
   const State& state = context_.engine.state;
   std::vector<std::string> keys;
   std::set<std::string> rest = NamedVolumesWithin(state, scope);
   for (const auto& [id, spec] : state.catalog.specs()) {
     if (!IsWithin(id, scope)) continue;
     if (!state.ReservationsOf(id).empty()) keys.push_back(id);
-    if (every_replica || !HasSeparateReplicas(*spec)) continue;
+    if (!HasSeparateReplicas(*spec) || !takes_one(*spec)) continue;
     size_t covered = 0;
     for (const VolumeCopy* copy : CopiesOfReplicas(state, *spec))
       covered += rest.erase(copy->name);
@@ -135,7 +186,9 @@ std::vector<std::string> BackupPlans::KeysWithin(const std::string& scope,
     if (!IsReplicasKey(key) || state.catalog.FindSpec(SubjectOfPlan(key)))
       continue;
     for (const std::string& name : HistoryOf(key, key).replica_volumes()) {
-      if (VolumeSharers(state, {name}).specs().empty()) rest.erase(name);
+      if (VolumeSharers(state, {name}).specs().empty() &&
+          HistoryOf(name, name).backups().empty())
+        rest.erase(name);
     }
   }
   // Of the volumes that are backed up together, the one that has a repository
@@ -180,8 +233,10 @@ void BackupPlans::Inherit() {
   if (std::exchange(inherited_for_, sizes) == sizes) return;
   std::map<std::string, std::string> nearest;  // A group precedes its members.
   for (const auto& [id, scope] : scopes_) {
-    for (const std::string& key :
-         KeysWithin(id, scope.settings().every_replica())) {
+    const auto takes_one = [&settings = scope.settings()](const RunSpec& each) {
+      return AreCopies(each, settings);
+    };
+    for (const std::string& key : KeysWithin(id, takes_one)) {
       std::string& chosen = nearest[key];
       // A volume that two projects use follows the one that it belongs to.
       if (chosen.empty() || IsWithin(id, chosen) || !IsWithin(key, chosen))

@@ -10,15 +10,16 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "core/backup/location.h"
+#include "core/backup/pipelines.h"
 #include "core/backup/retention.h"
 #include "core/client/causes.h"
 #include "core/client/codes.h"
 #include "core/marathon/engine/transfers/backup_plans.h"
 #include "core/marathon/engine/transfers/transfer.h"
 #include "core/marathon/engine/volumes/replicas.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/problems/second_copy.h"
 #include "io/status_macros.h"
 
@@ -56,19 +57,6 @@ std::map<std::string, std::string> RunningTasksOf(
   return tasks;
 }
 
-// Debian 12's sh lacks pipefail, so bash stands in for it where there is one.
-std::string WithPipefail(const std::string& command) {
-  return absl::StrCat(
-      "if (set -o pipefail) 2>/dev/null; then set -o pipefail; "
-      "elif command -v bash >/dev/null; then "
-      "exec bash --posix -o pipefail -O xpg_echo -c '",
-      absl::StrReplaceAll(command, {{"'", R"('\'')"}}),
-      "'; else echo 'sh lacks pipefail and there is no bash, so only the last "
-      "command of a pipeline can fail the backup; dump into a file first'; "
-      "fi\n",
-      command);
-}
-
 // Such a user may write to a mapped page, which the task cannot notice. One
 // that has ended since the pause began may have been such a user.
 bool HasUnfrozenUser(const volumes::Answer& answer, const VolumeTask& task) {
@@ -84,9 +72,11 @@ bool HasUnfrozenUser(const volumes::Answer& answer, const VolumeTask& task) {
 }
 
 // The tags that Repository::Parse reads.
-std::string TagsOfBackup(const records::Transfer& record, bool unchanged) {
+std::string TagsOfBackup(const records::Transfer& record, bool unchanged,
+                         bool is_empty) {
   std::string tags = "complete";
   if (unchanged) tags += ",unchanged";
+  if (is_empty) tags += ",empty";
   if (record.settings().live()) tags += ",live";
   if (record.single()) tags += ",extra";
   if (record.doubtful()) tags += ",doubtful";
@@ -94,14 +84,12 @@ std::string TagsOfBackup(const records::Transfer& record, bool unchanged) {
   if (!record.origin().empty()) tags += ",origin=" + record.origin();
   if (record.order() > record.started_at())
     absl::StrAppend(&tags, ",order=", record.order());
-  if (record.has_period()) absl::StrAppend(&tags, ",period=", record.period());
+  if (!record.has_period()) return tags;
+  absl::StrAppend(&tags, ",period=", record.period());
+  const backup::Retention retention{record.settings().keep(),
+                                    record.settings().every_seconds()};
+  if (retention.span()) absl::StrAppend(&tags, ",span=", *retention.span());
   return tags;
-}
-
-// Whether a backup without a snapshot leaves its users running.
-bool ReadsFilesInUse(const records::BackupSettings& settings) {
-  return settings.live() || (!settings.before().empty() && !settings.stop() &&
-                             !settings.never_torn());
 }
 
 }  // namespace
@@ -130,7 +118,7 @@ Transfer::Steps Transfer::BackupSteps() const {
 Transfer::Steps Transfer::StepsWithoutSnapshot() const {
   using T = Transfer;
   const Step await_replica = {"waiting for its replica", &T::AwaitReplica};
-  if (ReadsFilesInUse(record_.settings()))
+  if (record_.settings().live())
     return {await_replica, {"backing up", &T::Upload, "upload_live"}};
   Steps steps = {{"backing up", &T::ReadSource, "warm_up"},
                  await_replica,
@@ -139,7 +127,8 @@ Transfer::Steps Transfer::StepsWithoutSnapshot() const {
                  {"starting its users", &T::ReleaseUsers}};
   if (IsNamedSeries(record_.series())) {
     steps.insert(steps.begin() + 1,
-                 {"waiting for the other instances", &T::AwaitOthers});
+                 {{"waiting for its jobs", &T::AwaitJobs},
+                  {"waiting for the other instances", &T::AwaitOthers}});
   }
   return steps;
 }
@@ -192,7 +181,8 @@ Transfer::Done Transfer::OpenRepository() {
 Transfer::Done Transfer::AwaitLock() { return Lasts(kLockPollInterval); }
 
 // The other replicas go on without one that is down or unhealthy, so its data
-// may be stale or broken. If none is healthy, any backup is better than none.
+// may be stale or broken. If none is healthy, or if no other need have the same
+// data, any backup is better than none.
 Transfer::Done Transfer::AwaitReplica() {
   const State& state = context_.engine.state;
   const RunSpecPtr app = ReplicatedUserOf(state, record_.volume());
@@ -202,7 +192,8 @@ Transfer::Done Transfer::AwaitReplica() {
       context_.Now() - *replica_down_since_ <= kWaitForReplica)
     return false;
   const InstanceSet& replicas = state.FindWorkload(app->id)->instances;
-  if (record_.force() || replicas.Count(Availability::kAvailable) == 0) {
+  if (record_.force() || replicas.Count(Availability::kAvailable) == 0 ||
+      (!record_.has_service() && !HasPrimaryCheck(*app))) {
     if (!record_.doubtful()) {
       record_.add_warnings(
           "its replica was not healthy, so this backup displaces no good one");
@@ -245,9 +236,8 @@ Transfer::Done Transfer::RunCommand() {
     }
     volumes::Question question;
     question.set_task_id(tasks.begin()->second);
-    question.set_command("exec 2>&1; " + (has_pipe
-                                              ? WithPipefail(settings.before())
-                                              : settings.before()));
+    question.set_command("exec 2>&1; " +
+                         backup::WithPipefail(settings.before()));
     inquiry_ = std::make_unique<Inquiry>(context_, source_.agent, question);
   }
   RETURN_IF_ERROR(inquiry_->Poll());
@@ -379,9 +369,7 @@ Transfer::Done Transfer::DoWithoutSnapshot(const absl::Status& cause) {
   }
   ReleaseSnapshot();
   record_.add_warnings(absl::StrCat(
-      ReadsFilesInUse(record_.settings()) ? "its files were read while in use"
-                                          : "its users were stopped",
-      " instead of a pause, because ", cause.message()));
+      "its users were stopped instead of a pause, because ", cause.message()));
   return Then(StepsWithoutSnapshot());
 }
 
@@ -415,6 +403,7 @@ Transfer::Done Transfer::Upload() {
                                source_.agent->name(), ": ", *file)));
   }
   unchanged_ = task_->Said("files") == "unchanged";
+  is_empty_ = task_->Said("contents") == "none";
   record_.set_same_disk(task_->Said("disk") == "shared");
   if (!absl::SimpleAtoi(task_->Said("bytes").value_or(""), &volume_bytes_))
     return client::Because(
@@ -428,7 +417,7 @@ Transfer::Done Transfer::Seal() {
   Done done = RunTask(
       source_,
       {{"VOLUME_CHECK", CheckedPart(record_.check_number(), volume_bytes_)},
-       {"VOLUME_TAGS", TagsOfBackup(record_, unchanged_)}});
+       {"VOLUME_TAGS", TagsOfBackup(record_, unchanged_, is_empty_)}});
   if (!done.ok() || !*done) return done;
   record_.set_found_damage(task_->Said("check") == "failed");
   const auto found = Repository::Parse(task_->lines(), record_.owner());

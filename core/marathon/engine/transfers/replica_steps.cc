@@ -1,7 +1,8 @@
 // What the restore of a replicated service does to its other replicas. They
 // stop together with the restored one, and begin empty after the switch. Their
 // former volumes are kept like deleted ones, or for good if they may have
-// writes that the user does not know of.
+// writes that the user does not know of. Replicas that each get their own
+// backup also stop together.
 
 #include <algorithm>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "core/marathon/engine/transfers/transfer.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/replicas.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/problems/remedies.h"
 
 namespace quorate::marathon {
@@ -34,6 +36,20 @@ void RenameForReplica(const RunSpec& app, int index, StoredBackup& backup) {
 
 }  // namespace
 
+std::string PeerGroupOf(const State& state, const records::Transfer& record) {
+  if (record.kind() != record.RESTORE || !record.has_scope() ||
+      record.has_service() || record.has_new_name())
+    return "";
+  const RunSpecPtr app = ReplicatedUserOf(state, record.volume());
+  return app ? app->id : "";
+}
+
+// A restored replica that met a running one might copy the newer data back.
+Transfer::Done Transfer::AwaitPeers() {
+  if (std::exchange(meeting_step_, step_) != step_) ++meetings_;
+  return meetings_of_peers_ >= meetings_;
+}
+
 // A backup returns to the replica that it was taken from, since its data may
 // name that member. If that one no longer runs, the first replica gets it.
 absl::Status Transfer::SelectReplica() {
@@ -45,13 +61,14 @@ absl::Status Transfer::SelectReplica() {
         absl::AbortedError("the service was deleted meanwhile"));
   std::vector<const VolumeCopy*> copies = CopiesOfReplicas(state, *app);
   std::erase_if(copies, [&](const VolumeCopy* each) {
-    return !record_.has_new_name() && app->instances > 0 &&
+    return ReplacesReplicas(record_) && app->instances > 0 &&
            ReplicaOfVolume(*app, each->name) > app->instances;
   });
   const auto is_in_backup = [this](const VolumeCopy* each) {
     return backup_.snapshots.contains(http::PercentEncode(each->name));
   };
-  if (!copies.empty() && std::ranges::none_of(copies, is_in_backup)) {
+  if (!copies.empty() && !record_.keeps_others() &&
+      std::ranges::none_of(copies, is_in_backup)) {
     const int index = ReplicaOfVolume(*app, copies.front()->name);
     RenameForReplica(*app, index, backup_);
     record_.add_warnings(absl::StrCat(
@@ -67,6 +84,12 @@ absl::Status Transfer::SelectReplica() {
             "; deploy the service with the volumes that it had then")));
   }
   const VolumeCopy& copy = **found;
+  if (SetsServiceBack(record_) && !HasPrimaryCheck(*app) &&
+      app->instances > 1) {
+    record_.add_warnings(absl::StrCat(
+        "the backup has only ", copy.name, ", and the other replicas ",
+        record_.keeps_others() ? "keep their data" : "start empty"));
+  }
   if (copy.id != record_.source())
     former_host_ = HostPresence::Verdict::kUnknown;
   // The repository of a single replica is named after its volume.
@@ -83,7 +106,7 @@ absl::Status Transfer::SelectReplica() {
 
 std::vector<const VolumeCopy*> Transfer::OtherReplicas() const {
   const State& state = context_.engine.state;
-  const RunSpecPtr app = record_.has_service()
+  const RunSpecPtr app = record_.has_service() && !record_.keeps_others()
                              ? state.catalog.FindSpec(record_.service())
                              : nullptr;
   if (!app) return {};

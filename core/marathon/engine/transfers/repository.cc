@@ -25,6 +25,7 @@ namespace {
 constexpr int64_t kVolumeBytesPerCheck = 256 << 20;
 constexpr uint64_t kMaxCheckedParts = 256;  // This is restic's limit.
 constexpr int64_t kMaxSuggestedBackups = 20;
+constexpr int64_t kSecondsToNoticeLoss = 7 * 24 * 3600;
 // restic has these since 0.17. Before that, it exits with 1.
 enum ResticExit { kNoRepository = 10, kLockFailed = 11, kWrongPassword = 12 };
 
@@ -89,11 +90,14 @@ StoredBackup BackupOfSnapshot(SnapshotTags tags,
                       .doubtful = tags.contains("doubtful"),
                       .untimely = tags.contains("untimely"),
                       .cluster = tags["cluster"],
-                      .copy = tags["copy"]};
+                      .copy = tags["copy"],
+                      .is_empty = tags.contains("empty")};
   if (int64_t order = 0; absl::SimpleAtoi(tags["order"], &order))
     stored.order = std::max(stored.order, order);
   if (int64_t period = 0; absl::SimpleAtoi(tags["period"], &period))
     stored.period = period;
+  if (int64_t span = 0; absl::SimpleAtoi(tags["span"], &span))
+    stored.span = span;
   stored.is_own = IsOwnBackup(stored, owner);
   return stored;
 }
@@ -104,9 +108,12 @@ backup::Retained RetainedOfVolume(const StoredBackup& stored, bool is_torn) {
   const backup::Kind timely = is_torn ? kTorn : kRegular;
   const backup::Kind untimely = is_torn ? kTornSpare : kSpare;
   return {stored.untimely ? untimely : timely,
-          {stored.extra, stored.doubtful, stored.doubtful ? "" : stored.origin},
+          {stored.extra, stored.doubtful, stored.doubtful ? "" : stored.origin,
+           stored.is_empty},
           stored.period,
-          stored.is_own};
+          stored.is_own,
+          stored.copy,
+          stored.span};
 }
 
 }  // namespace
@@ -248,6 +255,47 @@ absl::StatusOr<StoredBackup> Repository::Find(const std::string& id,
                        others.empty() ? "none" : absl::StrJoin(others, " "))));
 }
 
+std::optional<Repository::EarlierData> Repository::DataBefore(
+    const StoredBackup& latest) const {
+  std::vector<const StoredBackup*> all = OldestFirst();
+  std::erase_if(all, [&](const StoredBackup* each) {
+    return each->series != latest.series || each->doubtful;
+  });
+  const auto is_of_cluster = [&](const StoredBackup* each) {
+    return latest.is_own ? each->is_own : each->cluster == latest.cluster;
+  };
+  const std::optional<int64_t> began = TimeOfBackup(latest.origin);
+  const bool is_recent = began && TimeOfBackup(latest.id).value_or(0) - *began <
+                                      kSecondsToNoticeLoss;
+  for (const StoredBackup* each : std::views::reverse(all)) {
+    if (!is_of_cluster(each) || each->is_empty) continue;
+    if (latest.is_empty) return EarlierData{each->id, true};
+    if (each->origin != latest.origin) {
+      return EarlierData{each->id,
+                         is_recent && latest.origin.ends_with(kEmptiedSuffix)};
+    }
+  }
+  // A cluster whose backups all precede this one's may be its lost predecessor.
+  const auto first = std::ranges::find_if(all, is_of_cluster);
+  if (!is_recent || first == all.begin() || first == all.end() ||
+      !std::all_of(first, all.end(), is_of_cluster))
+    return std::nullopt;
+  const StoredBackup& last = **std::prev(first);
+  if (last.is_empty || last.is_rivals || last.order >= *began)
+    return std::nullopt;
+  return EarlierData{last.id, true};
+}
+
+std::string Repository::DoubtfulAfter(const StoredBackup& good) const {
+  std::string id;
+  for (const StoredBackup* each : OldestFirst()) {
+    if (each->series == good.series && each->is_own && each->doubtful &&
+        each->order > good.order)
+      id = each->id;
+  }
+  return id;
+}
+
 std::vector<StoredBackup> Repository::LatestOfOthers(
     const std::string& series) const {
   std::vector<const StoredBackup*> all = OldestFirst();
@@ -292,8 +340,7 @@ Repository::Selection Repository::Retain(const StoredBackup& made, int keep,
   }
   std::set<std::string> forgotten;
   for (const auto& [id, part] : snapshots_) {
-    if (part.series == made.series &&
-        (part.copy == made.copy || part.copy.empty()) &&
+    if (part.series == made.series && part.copy == made.copy &&
         (part.is_own ||
          (part.cluster.empty() && unnamed_are_own == std::set{true})))
       forgotten.insert(id);

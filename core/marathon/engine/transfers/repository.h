@@ -32,6 +32,10 @@ inline constexpr char kDamageBesideBackup[] =
     "the new backup is whole, but earlier ones may be damaged, so none is "
     "removed; if this recurs, schedule the backups with another --repository";
 
+// The origin of a volume that has begun empty is the id of its first backup,
+// followed by this.
+inline constexpr char kEmptiedSuffix[] = "-emptied";
+
 struct StoredBackup {
   std::string id;
   std::string series;
@@ -52,6 +56,8 @@ struct StoredBackup {
   bool is_own = true;
   std::string copy = {};  // See BackupOwner.
   bool is_rivals = false;
+  std::optional<int64_t> span = {};  // See backup::Retained.
+  bool is_empty = false;             // It has no files.
 };
 
 struct RepositoryLock {
@@ -70,6 +76,18 @@ class Repository {
   // It is an error if two other copies of this cluster have written last.
   absl::StatusOr<StoredBackup> Find(const std::string& id,
                                     const std::string& series) const;
+
+  // The last good backup with data that `latest` may lack, because its volume
+  // has been emptied or has begun empty since.
+  struct EarlierData {
+    std::string id;
+    // False once the volume has gone on with its new files for a week.
+    bool may_be_wanted = false;
+  };
+  std::optional<EarlierData> DataBefore(const StoredBackup& latest) const;
+
+  // The id of the last doubtful backup that follows `good`, or "".
+  std::string DoubtfulAfter(const StoredBackup& good) const;
 
   // The latest backup in `series` of each other cluster.
   std::vector<StoredBackup> LatestOfOthers(const std::string& series) const;

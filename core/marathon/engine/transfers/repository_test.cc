@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace quorate::marathon {
@@ -130,6 +131,8 @@ TEST(Repository, TheLatestIsDoubtfulOnlyIfAllAre) {
       "snapshot d paused series=/t,backup=4,complete,doubtful\n");
   EXPECT_EQ(all.Find("latest", "/s")->id, "1");
   EXPECT_EQ(all.Find("latest", "/t")->id, "4");
+  EXPECT_EQ(all.DoubtfulAfter({.series = "/s", .order = -1}), "2");
+  EXPECT_EQ(all.DoubtfulAfter(*all.Find("latest", "/t")), "");
 }
 
 // The cluster "lost" has made 1 with an earlier release, and 2. It never
@@ -175,6 +178,36 @@ TEST(Repository, AClusterPrefersAndRemovesOnlyItsOwnBackups) {
   owner.Clear();
   owner.set_cluster("third");
   EXPECT_EQ(SharedListing(owner).Find("latest", "/s")->id, "4");
+}
+
+TEST(Repository, TheLatestMayLackEarlierData) {
+  const struct {
+    const char *latest, *tags, *expected;
+  } cases[] = {
+      {"0103", "cluster=c,origin=1", "none"},
+      {"0103", "cluster=c,origin=1,empty", "wanted"},
+      {"0109", "cluster=c,origin=19700103T000000Z-2-emptied", "wanted"},
+      {"0110", "cluster=c,origin=19700103T000000Z-2-emptied", "given up"},
+      {"0103", "cluster=c,origin=19700103T000000Z-2", "given up"},
+      {"0103", "cluster=new,origin=19700103T000000Z-2", "wanted"},
+      {"0110", "cluster=new,origin=19700103T000000Z-2", "none"},
+      {"0101", "cluster=new,origin=19700101T000000Z-2", "none"}};
+  for (const auto& [day, tags, expected] : cases) {
+    records::BackupOwner owner;
+    owner.set_cluster(absl::StrContains(tags, "=new") ? "new" : "c");
+    const auto all = Repository::Parse(
+        absl::StrCat("snapshot a paused series=/s,complete,cluster=c,origin=1,"
+                     "backup=19700102T000000Z-1\n"
+                     "snapshot b paused series=/s,complete,backup=1970",
+                     day, "T000000Z-2,", tags, "\nlisted\n"),
+        owner);
+    const auto earlier = all->DataBefore(all->Find("latest", "/s").value());
+    EXPECT_STREQ(!earlier                 ? "none"
+                 : earlier->may_be_wanted ? "wanted"
+                                          : "given up",
+                 expected)
+        << day << " " << tags;
+  }
 }
 
 TEST(Repository, AnUnreadableSnapshotMayBeAnyOne) {

@@ -136,6 +136,8 @@ report_upload() {
     [[ $path != /* || $(stat -Lc %d "$path") != "$(stat -c %d "$directory")" ]] ||
       say disk shared
   done
+  [[ -n $(find "${directories[@]}" ! -type d -print -quit 2>&1 || true) ]] ||
+    say contents none
   say "bytes $bytes"
 }
 

@@ -2,7 +2,6 @@
 // or under another name.
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -47,19 +46,28 @@ absl::Status CheckNamesAreFree(const State& state,
 }
 
 // The latest backup may be that of a volume which has lost its data.
-void WarnOfEarlierData(const Repository& repository, const StoredBackup& latest,
-                       records::Transfer& record) {
-  const Repository::Selection all = repository.Retain(latest, 0);
-  const auto& ids = latest.is_own ? all.kept_backups : all.foreign_backups;
-  for (const std::string& id : std::views::reverse(ids)) {
-    const auto other = repository.Find(id, latest.series);
-    if (!other.ok() || other->doubtful || other->origin == latest.origin ||
-        (!latest.is_own && other->cluster != latest.cluster))
-      continue;
-    return record.add_warnings(
-        absl::StrCat("the volume has begun empty after the backup ", id,
-                     "; --backup=", id, " restores its earlier data"));
+absl::Status CheckLatest(const Repository& repository,
+                         const StoredBackup& latest,
+                         records::Transfer& record) {
+  if (const std::string id = repository.DoubtfulAfter(latest); !id.empty()) {
+    record.add_warnings(
+        absl::StrCat("the later backup ", id,
+                     " was passed over, because its replica was not healthy"));
   }
+  const auto earlier = repository.DataBefore(latest);
+  if (!earlier) return absl::OkStatus();
+  const std::string text = absl::StrCat(
+      latest.is_empty ? "the latest backup has no files"
+                      : "the volume has begun empty before its latest backup",
+      "; --backup=", earlier->id, " restores its earlier data");
+  if (!earlier->may_be_wanted) {
+    record.add_warnings(text);
+    return absl::OkStatus();
+  }
+  return client::Because(
+      client::kLosesDataCode,
+      absl::FailedPreconditionError(
+          absl::StrCat(text, ", and --backup=", latest.id, " the latest")));
 }
 
 void WarnOfOtherClusters(const Repository& repository,
@@ -115,7 +123,12 @@ Transfer::Steps Transfer::RestoreSteps() const {
     return steps;
   }
   steps.push_back({"pulling the images", &T::PullImages});
+  const Step meet{"waiting for the other replicas", &T::AwaitPeers};
+  const bool has_peers = !PeerGroupOf(context_.engine.state, record_).empty();
+  steps.push_back({"waiting for its jobs", &T::AwaitJobs});
+  if (has_peers) steps.push_back(meet);
   steps.push_back({"stopping its users", &T::StopUsers});
+  if (has_peers) steps.push_back(meet);
   std::ranges::copy(SwitchSteps(), std::back_inserter(steps));
   return steps;
 }
@@ -135,7 +148,8 @@ Transfer::Done Transfer::FindBackup() {
   RETURN_IF_ERROR(found.status());
   auto backup = found->Find(record_.backup(), BackupSeriesOf(record_));
   RETURN_IF_ERROR(backup.status());
-  if (record_.backup() == "latest") WarnOfEarlierData(*found, *backup, record_);
+  if (record_.backup() == "latest")
+    RETURN_IF_ERROR(CheckLatest(*found, *backup, record_));
   WarnOfOtherClusters(*found, *backup, record_);
   backup_ = *std::move(backup);
   record_.set_backup(backup_.id);
@@ -162,7 +176,7 @@ Transfer::Done Transfer::FindBackup() {
     }
     record_.add_warnings(torn);
   }
-  if (record_.has_plan() || ReplacesReplicas(record_))
+  if (record_.has_plan() || SetsServiceBack(record_))
     RETURN_IF_ERROR(SelectReplica());
   if (IsNamedSeries(record_.series())) RETURN_IF_ERROR(SelectVolumes());
   if (!record_.has_new_name()) return true;

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "core/base/mutation.h"
 #include "core/client/causes.h"
 #include "core/http/message.h"
@@ -19,6 +20,8 @@
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/engine/volumes/missing_migrations.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/volumes/reservations.h"
+#include "core/problems/remedies.h"
 #include "core/scheduler/call_queue.h"
 #include "core/volume_protocol/inquiry/channel.h"
 #include "io/status_macros.h"
@@ -156,6 +159,7 @@ Transfer::Steps Transfer::Plan() const {
       {"pulling the images", &T::PullImages},
       {"opening the source", &T::Serve, "serve"},
       {"copying", &T::WriteTarget, "copy"},
+      {"waiting for its jobs", &T::AwaitJobs},
       {"waiting for the other instances", &T::AwaitOthers},
       {"stopping its users", &T::StopUsers},
       {"copying the last changes and verifying", &T::WriteTarget, "finish"}};
@@ -170,6 +174,7 @@ Transfer::Steps Transfer::ImportSteps() const {
                  {"receiving", &T::WriteTarget, "import"}};
   if (!AwaitsImport(context_.engine.state.volume_copies.at(record_.source()))) {
     steps.insert(steps.begin(), {"finding the volume", &T::FindSource});
+    steps.push_back({"waiting for its jobs", &T::AwaitJobs});
     steps.push_back({"stopping its users", &T::StopUsers});
   }
   std::ranges::copy(SwitchSteps(), std::back_inserter(steps));
@@ -182,6 +187,7 @@ Transfer::Steps Transfer::ExportSteps() const {
   const Step send = {"sending", &T::ReadSource, "export"};
   if (record_.settings().live()) return {find, send};
   return {find,
+          {"waiting for its jobs", &T::AwaitJobs},
           {"stopping its users", &T::StopUsers},
           send,
           {"starting its users", &T::ReleaseUsers},
@@ -252,6 +258,8 @@ absl::StatusOr<bool> Transfer::Advance() {
   RETURN_IF_ERROR(CheckCopies());
   if (server_) RETURN_IF_ERROR(server_->Poll().status());
   if (snapshot_) RETURN_IF_ERROR(snapshot_->Poll());
+  // AwaitJobs and StopUsers each judge a silent agent themselves.
+  if (jobs_) jobs_->Poll().IgnoreError();
   if (presence_)
     former_host_ = presence_->Poll(volume_->AgentOf(record_.source()));
   PollOtherHosts();
@@ -341,6 +349,7 @@ void Transfer::OnAnswer(const std::string& agent_id,
                         const volumes::Answer& answer) {
   if (inquiry_) inquiry_->OnAnswer(agent_id, answer);
   if (snapshot_) snapshot_->OnAnswer(agent_id, answer);
+  if (jobs_) jobs_->OnAnswer(agent_id, answer);
   if (presence_) presence_->OnAnswer(agent_id, answer);
   for (auto& [id, host] : other_hosts_)
     host.presence.OnAnswer(agent_id, answer);
@@ -534,6 +543,39 @@ bool Transfer::OnlyWaits() const {
          volume_->CoversForAnother();
 }
 
+// Marathon cannot stop a job's run, so the services go on until that has ended.
+Transfer::Done Transfer::AwaitJobs() {
+  if (!IsNamedSeries(record_.series())) return true;
+  if (presence_) {
+    Done known = CheckFormerHost();
+    if (!known.ok() || !*known || FormerHostIsOff()) return known;
+  }
+  if (!jobs_) {
+    volumes::Question question = volume_->WhereIs(record_.source());
+    question.mutable_snapshot()->set_holds_jobs(true);
+    jobs_ = std::make_unique<Inquiry>(
+        context_, volume_->AgentOf(record_.source()), question);
+  }
+  RETURN_IF_ERROR(jobs_->Poll());
+  if (jobs_->answer() == nullptr) return false;
+  if (jobs_->answer()->jobs().empty()) return true;
+  absl::string_view name = jobs_->answer()->jobs(0);
+  const std::string run =
+      absl::ConsumePrefix(&name, "ChronosTask:")
+          ? absl::StrCat("the run of the job ", name, ", which ",
+                         problems::Advice(problems::Remedy::kStopOtherWriter,
+                                          absl::StrCat("job:", name)),
+                         " ends")
+          : absl::StrCat("the task ", name, " of another framework");
+  if (!Lasts(kStallWhileRunning)) {
+    record_.set_step("waiting for " + run);
+    return false;
+  }
+  return client::Because(
+      client::kInUseCode,
+      absl::DeadlineExceededError("the volume is still used by " + run));
+}
+
 Transfer::Done Transfer::AwaitOthers() {
   if (record_.force() || !volume_->CoversForAnother()) {
     // The wait for a backup does not use up the time for the other instances.
@@ -585,18 +627,23 @@ void Transfer::NoteContentsOfTarget() {
   // The id has whole seconds, and the files are read more than a second later.
   if (const std::optional<int64_t> seconds = TimeOfBackup(backup_.id))
     time = io::WallTime(std::chrono::seconds(*seconds + 1));
-  if (!IsNamedSeries(record_.series()) ||
-      (!time && record_.kind() != record_.MOVE))
-    return;
+  if (!time && record_.kind() != record_.MOVE) return;
+  if (!IsNamedSeries(record_.series())) {
+    return context_.reservations.NoteContents(record_.source(),
+                                              record_.target(), time);
+  }
   for (const absl::string_view id : absl::StrSplit(record_.target(), ','))
     context_.named.NoteContents(std::string(id), time);
 }
 
 void Transfer::WarnOfMissingMigrations() {
   if (record_.kind() == record_.MOVE) return;
+  const std::vector<std::string> names = IsNamedSeries(record_.series())
+                                             ? volume_->Names()
+                                             : std::vector{record_.volume()};
   for (const MissingMigration& each :
        MissingMigrations(context_.engine.state)) {
-    if (std::ranges::any_of(volume_->Names(), [&](const std::string& name) {
+    if (std::ranges::any_of(names, [&](const std::string& name) {
           return each.volumes.contains(name);
         }))
       record_.add_warnings(absl::StrCat(each.Summary(), "; ", each.Remedy()));
@@ -619,6 +666,7 @@ Transfer::Done Transfer::Switch() {
     quiet_since_ = context_.Now();
   }
   presence_.reset();
+  jobs_.reset();
   record_.set_to(target_.agent->hostname);
   record_.set_switched(true);
   SaveTransfer(context_, record_);
@@ -627,6 +675,7 @@ Transfer::Done Transfer::Switch() {
 
 Transfer::Done Transfer::ReleaseUsers() {
   holds_ = false;
+  jobs_.reset();
   volume_->Release();
   record_.set_stopped_seconds(
       std::chrono::duration<double>(context_.Now() - quiet_since_).count());

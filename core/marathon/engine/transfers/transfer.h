@@ -33,12 +33,18 @@ bool HasItsSource(const State& state, const records::Transfer& record);
 void SaveTransfer(const TransferContext& context,
                   const records::Transfer& record);
 
-// True for a restore that leaves its volume as the only one of a service that
-// has data.
-inline bool ReplacesReplicas(const records::Transfer& record) {
+// True for a restore that gives a service the backup or copy of one replica.
+inline bool SetsServiceBack(const records::Transfer& record) {
   return record.has_service() && record.kind() != record.BACKUP &&
          !record.has_new_name();
 }
+// True if that leaves its volume as the only one of the service that has data.
+inline bool ReplacesReplicas(const records::Transfer& record) {
+  return SetsServiceBack(record) && !record.keeps_others();
+}
+// The restores that give each replica of a service its own backup are *peers*.
+// Returns the id of that service, or "".
+std::string PeerGroupOf(const State& state, const records::Transfer& record);
 
 class Transfer {
  public:
@@ -63,6 +69,10 @@ class Transfer {
   bool OnlyWaits() const;
   // While a backup passes such a move, the move does not stop its users.
   void set_is_passed(bool is_passed) { is_passed_ = is_passed; }
+  // Peers meet before they stop their users, and again before they switch.
+  // These count the meetings that it has reached, and that all of them have.
+  int meetings() const { return meetings_; }
+  void set_meetings_of_peers(int count) { meetings_of_peers_ = count; }
 
   void OnOffer(OfferSlot& slot, const MatchContext& match);
   // False for the status of another task.
@@ -106,6 +116,7 @@ class Transfer {
   Done Serve();
   Done ReadSource() { return RunTask(source_); }
   Done WriteTarget();
+  Done AwaitJobs();
   Done AwaitOthers();
   Done StopUsers();
   void NoteContentsOfTarget();
@@ -160,6 +171,7 @@ class Transfer {
   bool StopOtherReplicas();
   void EmptyOtherReplicas(bool drops_writes);
   Done AwaitOtherReplicas();
+  Done AwaitPeers();
 
   bool MayHostTarget(const Agent& agent) const;
   // The volume that the target is a copy of.
@@ -186,7 +198,8 @@ class Transfer {
   Place target_;
   std::unique_ptr<VolumeTask> server_;
   std::map<std::string, std::string> unfit_;  // The reasons, by host.
-  bool is_excluded_ = false;  // A constraint is among those reasons.
+  bool is_excluded_ = false;       // A constraint is among those reasons.
+  std::unique_ptr<Inquiry> jobs_;  // No job begins a run while this asks.
   bool holds_ = false;
   bool is_passed_ = false;
   io::Instant quiet_since_;
@@ -199,6 +212,7 @@ class Transfer {
   bool pauses_ = false;
   std::optional<io::Instant> replica_down_since_;
   bool unchanged_ = false;  // No file changed during a live upload.
+  bool is_empty_ = false;
   int64_t volume_bytes_ = 0;
   std::vector<std::string> forgotten_;
 
@@ -211,6 +225,9 @@ class Transfer {
   };
   std::map<std::string, OtherHost> other_hosts_;  // By agent id.
   Place reader_;                                  // It lists the backups.
+  int meetings_ = 0;
+  int meetings_of_peers_ = 0;
+  size_t meeting_step_ = 0;
   bool has_offer_of_target_ = false;
   StoredBackup backup_;
   std::unique_ptr<MovableVolume> new_volumes_;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <limits>
 #include <set>
 #include <utility>
 
@@ -139,7 +140,7 @@ std::set<std::string> Transfers::ClaimsOf(
     const records::Transfer& record) const {
   std::set<std::string> names = {record.volume(), PlanOf(record)};
   names.insert(record.companions().begin(), record.companions().end());
-  if (!ReplacesReplicas(record)) return names;
+  if (!SetsServiceBack(record)) return names;
   const State& state = context_.engine.state;
   names.insert(ReplicasKey(record.service()));
   if (const RunSpecPtr app = state.catalog.FindSpec(record.service())) {
@@ -177,6 +178,8 @@ const records::Transfer& Transfers::Add(records::Transfer request,
         record.add_companions(name);
     }
   }
+  if (moves && !record.has_undoes())
+    plans_.WarnOfBackupsLeftBehind(record, *series.agent);
   record.set_source(series.copy);
   record.set_from(series.agent->hostname);
   record.set_started_at(context_.WallSeconds());
@@ -257,6 +260,7 @@ void Transfers::Advance() {
       continue;
     }
     running_.at(number)->set_is_passed(IsPassed(record));
+    running_.at(number)->set_meetings_of_peers(MeetingsOfPeers(record));
     const absl::StatusOr<bool> done = running_.at(number)->Advance();
     if (running_.at(number)->should_be_undone()) Undo(record);
     if (!done.ok() || *done) Finish(record, done.status());
@@ -265,9 +269,38 @@ void Transfers::Advance() {
   if (!busy.empty()) AdvanceAfter(kTransferTick);
 }
 
+// The numbers of those that have yet to switch.
+std::vector<uint64_t> Transfers::PeersOf(
+    const records::Transfer& record) const {
+  const State& state = context_.engine.state;
+  const std::string group = PeerGroupOf(state, record);
+  std::vector<uint64_t> peers;
+  if (group.empty()) return peers;
+  for (const auto& [number, other] : records_) {
+    if (IsUnfinished(other) && !other.switched() &&
+        other.volume() != record.volume() && other.scope() == record.scope() &&
+        PeerGroupOf(state, other) == group)
+      peers.push_back(number);
+  }
+  return peers;
+}
+
+int Transfers::MeetingsOfPeers(const records::Transfer& record) const {
+  int least = std::numeric_limits<int>::max();
+  for (const uint64_t number : PeersOf(record)) {
+    least = std::min(
+        least, running_.contains(number) ? running_.at(number)->meetings() : 0);
+  }
+  return least;
+}
+
 bool Transfers::MayBegin(const records::Transfer& record) const {
   if (record.restarts() > 0 && context_.Now() < restart_at_) return false;
   if (IsPassed(record)) return false;
+  // A running peer waits for this one, and would never make room.
+  for (const uint64_t number : PeersOf(record)) {
+    if (running_.contains(number)) return true;
+  }
   const size_t copying = std::ranges::count_if(running_, [&](const auto& each) {
     return !records_.at(each.first).switched() &&
            !(record.kind() == record.BACKUP && each.second->OnlyWaits());
@@ -332,10 +365,13 @@ void Transfers::Begin(records::Transfer& record) {
 void Transfers::Finish(records::Transfer& record, const absl::Status& status) {
   if (const auto node = running_.extract(record.number())) node.mapped()->End();
   record.set_state(status.ok() ? record.SUCCEEDED : record.FAILED);
-  record.set_error(WithoutPasswords(std::string(status.message()),
-                                    record.settings().repository()));
   for (const std::string& code : client::CausesOf(status))
     record.add_codes(code);
+  std::string error(status.message());
+  if (absl::IsNotFound(status) &&
+      std::ranges::count(record.codes(), client::kNoBackupCode) > 0)
+    error += plans_.HintAtHostOfBackups(record);
+  record.set_error(WithoutPasswords(error, record.settings().repository()));
   record.set_finished_at(context_.WallSeconds());
   LOG(INFO) << "transfer " << record.id() << " of " << record.volume()
             << " has ended: "
@@ -386,6 +422,7 @@ records::Transfer Transfers::ReversalOf(
     absl::StrAppend(back.mutable_target(), ",", copy);
   }
   if (restore.has_service()) back.set_service(restore.service());
+  if (restore.keeps_others()) back.set_keeps_others(true);
   *back.mutable_returning_copies() = restore.emptied_copies();
   return back;
 }

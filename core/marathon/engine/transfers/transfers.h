@@ -69,6 +69,8 @@ class Transfers {
   std::set<std::string> ClaimsOf(const records::Transfer& record) const;
   bool OnlyWaits(const records::Transfer& record) const;
   bool IsPassed(const records::Transfer& record) const;
+  std::vector<uint64_t> PeersOf(const records::Transfer& record) const;
+  int MeetingsOfPeers(const records::Transfer& record) const;
   bool MayBegin(const records::Transfer& record) const;
   bool AwaitsOtherRestores(const records::Transfer& record) const;
   void Begin(records::Transfer& record);

@@ -9,10 +9,36 @@
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/one_off.h"
+#include "core/marathon/spec/residency.h"
 #include "core/problems/remedies.h"
 
 namespace quorate::marathon {
 namespace {
+
+constexpr size_t kMaxGaps = 8;
+
+struct CopyWithGaps {
+  const std::string& volume;
+  const Gaps& gaps;
+  bool is_current = false;
+};
+
+std::vector<CopyWithGaps> CopiesWithGaps(const State& state) {
+  std::vector<CopyWithGaps> all;
+  for (const auto& [id, copy] : state.volume_copies) {
+    if (copy.gaps.empty()) continue;
+    all.push_back(
+        {copy.name, copy.gaps, copy.goal == VolumeCopy::Goal::kCurrent});
+  }
+  for (const auto& [id, each] : state.reservations) {
+    if (each.gaps.empty()) continue;
+    all.push_back({each.spec_id, each.gaps,
+                   each.copy == Reservation::Copy::kCurrent &&
+                       each.goal != Reservation::Goal::kRelease &&
+                       !each.retained()});
+  }
+  return all;
+}
 
 // After a rollback, the time of the earlier configuration stands for its run.
 io::WallTime TimeOfMigration(const Workload& migration) {
@@ -22,7 +48,7 @@ io::WallTime TimeOfMigration(const Workload& migration) {
              : config;
 }
 
-bool LacksWritesAt(const VolumeCopy& copy, io::WallTime time) {
+bool LacksWritesAt(const CopyWithGaps& copy, io::WallTime time) {
   return std::ranges::any_of(copy.gaps, [&](const VolumeCopy::Gap& gap) {
     return gap.from < time && time <= gap.until;
   });
@@ -36,11 +62,22 @@ bool MayMigrate(const Catalog& catalog, const RunSpec& migration,
   for (const std::string& id : migration.dependencies)
     near.push_back(catalog.FindSpec(id));
   return std::ranges::any_of(near, [&](const RunSpecPtr& each) {
-    return each && UsesVolume(*each, volume);
+    return each &&
+           (UsesVolume(*each, volume) ||
+            (each->id == volume && !PersistentVolumesOf(*each).empty()));
   });
 }
 
 }  // namespace
+
+void OpenGap(Gaps& gaps, io::WallTime time) {
+  if (gaps.size() >= kMaxGaps) gaps.erase(gaps.begin());
+  gaps.push_back({time});
+}
+
+void CloseGaps(Gaps& gaps, io::WallTime time) {
+  for (VolumeCopy::Gap& gap : gaps) gap.until = gap.until.value_or(time);
+}
 
 std::string MissingMigration::Summary() const {
   return absl::StrCat("the restored data of ", absl::StrJoin(volumes, ", "),
@@ -55,11 +92,7 @@ std::string MissingMigration::Remedy() const {
 }
 
 std::vector<MissingMigration> MissingMigrations(const State& state) {
-  std::vector<const VolumeCopy*> restored;
-  for (const auto& [id, copy] : state.volume_copies) {
-    if (copy.goal == VolumeCopy::Goal::kCurrent && !copy.gaps.empty())
-      restored.push_back(&copy);
-  }
+  const std::vector<CopyWithGaps> restored = CopiesWithGaps(state);
   std::vector<MissingMigration> all;
   if (restored.empty()) return all;
   for (const auto& [id, workload] : state.workloads) {
@@ -67,10 +100,10 @@ std::vector<MissingMigration> MissingMigrations(const State& state) {
         IsScheduled(*workload.active) || IsOneOff(*workload.active))
       continue;
     MissingMigration missing{id, !workload.deployment_id.empty()};
-    for (const VolumeCopy* copy : restored) {
-      if (LacksWritesAt(*copy, TimeOfMigration(workload)) &&
-          MayMigrate(state.catalog, *workload.active, copy->name))
-        missing.volumes.insert(copy->name);
+    for (const CopyWithGaps& copy : restored) {
+      if (copy.is_current && LacksWritesAt(copy, TimeOfMigration(workload)) &&
+          MayMigrate(state.catalog, *workload.active, copy.volume))
+        missing.volumes.insert(copy.volume);
     }
     if (!missing.volumes.empty()) all.push_back(std::move(missing));
   }
@@ -79,10 +112,10 @@ std::vector<MissingMigration> MissingMigrations(const State& state) {
 
 io::WallTime TimeAfterSwitches(const State& state, const RunSpec& migration,
                                io::WallTime now) {
-  for (const auto& [id, copy] : state.volume_copies) {
+  for (const CopyWithGaps& copy : CopiesWithGaps(state)) {
     for (const VolumeCopy::Gap& gap : copy.gaps) {
       const io::WallTime last = gap.until.value_or(gap.from);
-      if (last >= now && MayMigrate(state.catalog, migration, copy.name))
+      if (last >= now && MayMigrate(state.catalog, migration, copy.volume))
         now = last + io::Duration(1);
     }
   }

@@ -19,8 +19,15 @@ struct MissingMigration {
 
   std::string id;
   bool is_locked = false;  // A deployment would refuse its restart.
+  // Named volumes, and the apps and pods that have persistent ones.
   std::set<std::string> volumes = {};
 };
+
+// A copy of either kind misses writes from when it is replaced until it
+// returns.
+using Gaps = std::vector<VolumeCopy::Gap>;
+void OpenGap(Gaps& gaps, io::WallTime time);
+void CloseGaps(Gaps& gaps, io::WallTime time);
 
 // Any one-shot app counts as a migration of all volumes of its group, and of
 // those of its dependencies. A stopped one counts too, since starting its

@@ -24,7 +24,6 @@ namespace {
 using CopyGoal = VolumeCopy::Goal;
 
 constexpr int kMaxUnansweredPolls = 2;
-constexpr size_t kMaxGaps = 8;
 
 // A new copy opens only after `created` is durable, so one that is given up
 // before that has no data.
@@ -138,9 +137,7 @@ void NamedVolumes::Switch(const std::string& copy_id,
     source->goal = CopyGoal::kSpare;
     source->revision = NewRevision(target.name);
     source->has_later_writes = former_has_later_writes;
-    if (source->gaps.size() >= kMaxGaps)
-      source->gaps.erase(source->gaps.begin());
-    source->gaps.push_back({switched_at});
+    OpenGap(source->gaps, switched_at);
     if (!former_has_later_writes) {
       source->expires_at =
           context_.clock.WallNow() + context_.options.volume_retention;
@@ -152,8 +149,7 @@ void NamedVolumes::Switch(const std::string& copy_id,
   target.expires_at.reset();
   target.deleted_at.reset();
   target.has_later_writes = false;
-  for (VolumeCopy::Gap& gap : target.gaps)
-    gap.until = gap.until.value_or(switched_at);
+  CloseGaps(target.gaps, switched_at);
   if (context_.state.unrecorded.searching)
     context_.state.unrecorded.chosen.insert(copy_id);
   Change(target);

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/marathon/engine/instances/status.h"
+#include "core/marathon/engine/volumes/missing_migrations.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/tasks/ids.h"
 #include "io/status_macros.h"
@@ -481,9 +482,19 @@ void Reservations::Hold(const std::string& id, const std::string& reason) {
   Touch(reservation);
 }
 
+void Reservations::NoteContents(const std::string& from, const std::string& to,
+                                std::optional<io::WallTime> time) {
+  auto& all = context_.state.reservations;
+  all.at(to).gaps = time ? Gaps{{*time}} : all.at(from).gaps;
+}
+
 void Reservations::Switch(const std::string& from, const std::string& to) {
   Reservation& former = context_.state.reservations.at(from);
   Reservation& next = context_.state.reservations.at(to);
+  const io::WallTime switched_at = TimeAfterMigrations(
+      context_.state, former.spec_id, context_.clock.WallNow());
+  OpenGap(former.gaps, switched_at);
+  CloseGaps(next.gaps, switched_at);
   retention_.End(next);
   next.copy = Reservation::Copy::kCurrent;
   next.goal = former.goal;

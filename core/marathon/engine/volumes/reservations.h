@@ -86,6 +86,10 @@ class Reservations {
                const AgentPtr& agent, bool only_volumes);
   // Admits no task until a call with an empty `reason`.
   void Hold(const std::string& id, const std::string& reason);
+  // The copy `to` has the data of a backup from `time`, or else that of `from`.
+  // Call this just before Switch.
+  void NoteContents(const std::string& from, const std::string& to,
+                    std::optional<io::WallTime> time);
   // Makes the copy `to` the current one, and retains `from`.
   void Switch(const std::string& from, const std::string& to);
   // Keeps the replaced copy `id` until it is released.
