@@ -38,6 +38,7 @@
 #include "core/agent/stdio/stdio_step.h"
 #include "core/agent/transport/executor_requests.h"
 #include "core/agent/v0/executor_gateway.h"
+#include "core/auth/perimeter/leader_hosts.h"
 #include "core/auth/tokens/token_table.h"
 #include "core/base/version.h"
 #include "core/files/files.h"
@@ -251,6 +252,10 @@ class Agent::Core final : private Registration::Listener,
   http::Router router_;
   std::optional<v0::ExecutorGateway> v0_gateway_;  // Once the port is open.
   http::Server server_;
+  auth::LeaderHosts own_hosts_{environment_, security_, options_.master};
+  auth::Perimeter perimeter_{
+      environment_, security_.config(), auth::Server::kAgent,
+      auth::ConfiguredHosts(options_.master), &own_hosts_};
   std::unique_ptr<wire::Port> port_;
 };
 
@@ -439,11 +444,10 @@ absl::Status Agent::Core::ParseOptions() {
 absl::Status Agent::Core::OpenPort() {
   auto port = wire::OpenPort(
       environment_.clock(), environment_.network(), options_.bind,
-      {.on_http =
-           [this](std::unique_ptr<io::Connection> connection,
-                  const std::string& first) {
+      {.on_http = perimeter_.GuardHttp(
+           [this](auto connection, const std::string& first) {
              server_.Adopt(std::move(connection), first);
-           },
+           }),
        .on_link = [](std::unique_ptr<wire::Link>) {},
        .handshake =
            [](const wire::Handshake&) -> absl::StatusOr<wire::Handshake> {

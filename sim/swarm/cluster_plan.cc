@@ -43,6 +43,8 @@ void DrawIndependentKnobs(uint64_t seed, Plan& plan) {
   plan.Add({"journal-kb", Kind::kOption, uint64_t{1} << doublings, 1024, 1024});
   const uint64_t hangs = io::SeededRandom(seed).Split("hangs")->Below(200);
   plan.Add({"executors-hang", Kind::kFault, hangs < 60 ? hangs : 0, 0, 10000});
+  const bool visits = io::SeededRandom(seed).Split("outsiders")->Below(5) == 0;
+  plan.Add({"outsiders", Kind::kOption, visits ? uint64_t{1} : 0, 0, 1});
 }
 
 }  // namespace

@@ -1,11 +1,14 @@
-// The frameworks that a swarm plan adds to probe the scheduler protocol.
+// The frameworks that a swarm plan adds to probe the scheduler protocol, and
+// its visitors from public addresses.
 
 #ifndef QUORATE_SIM_SWARM_PROTOCOL_PROBES_H_
 #define QUORATE_SIM_SWARM_PROTOCOL_PROBES_H_
 
+#include <optional>
 #include <vector>
 
 #include "sim/cluster.h"
+#include "sim/swarm/outsiders.h"
 #include "sim/swarm/plan.h"
 #include "sim/workloads/kill_probe.h"
 #include "sim/workloads/offer_abuse.h"
@@ -23,15 +26,18 @@ class ProtocolProbes {
     if (plan.at("offer-abuse") != 0) {
       probes_.push_back(&cluster.Add<OfferAbuse>("offer-abuse", cluster));
     }
+    if (plan.at("outsiders") != 0) outsiders_.emplace(world, cluster);
   }
 
   // The probes launch nothing more. Their checks continue.
   void Stop() {
     for (ScriptedFramework* probe : probes_) probe->StopLaunching();
+    if (outsiders_) outsiders_->Stop();
   }
 
  private:
   std::vector<ScriptedFramework*> probes_;
+  std::optional<Outsiders> outsiders_;
 };
 
 }  // namespace quorate::sim
