@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "core/master/hosts/host_records.h"
 #include "core/master/state/events.h"
 #include "core/overlay/names.h"
+#include "core/overlay/public_address.h"
 #include "core/rights/accounts/account_view.h"
 #include "core/rights/rules.h"
 #include "io/status_macros.h"
@@ -20,12 +22,24 @@ namespace {
 constexpr uint32_t kFirstVersionWithNetwork = 4;
 constexpr size_t kMaxRefusedServices = 100;
 
-overlay::Settings SettingsOf(const MasterOptions::ClusterNetwork& options) {
+// A single host sends nothing to others, and so needs no WireGuard.
+bool CrossesInternet(const overlay::Table& table) {
+  std::set<overlay::Address> addresses;
+  for (const auto* entry : table.WithPrefix(overlay::kHostPrefix))
+    addresses.insert(entry->host().address());
+  return addresses.size() > 1 &&
+         std::ranges::any_of(addresses, [](overlay::Address address) {
+           return overlay::IsPublicAddress(overlay::AddressText(address));
+         });
+}
+
+overlay::Settings SettingsOf(const MasterOptions::ClusterNetwork& options,
+                             const overlay::Table& table) {
   overlay::Settings settings;
   settings.set_range(options.range);
   settings.set_port(options.port);
   settings.set_mtu(options.mtu);
-  settings.set_encrypted(options.encrypted.value_or(false));
+  settings.set_encrypted(options.encrypted.value_or(CrossesInternet(table)));
   return settings;
 }
 
@@ -179,13 +193,18 @@ absl::Status ClusterNetwork::CheckCanEncrypt() const {
     if (obstacle.empty()) continue;
     return absl::FailedPreconditionError(absl::StrCat(
         "traffic is not encrypted yet, because of the host ",
-        overlay::AddressText(host->host().address()), ": ", obstacle));
+        overlay::AddressText(host->host().address()), ": ", obstacle,
+        context_.options.network.encrypted.has_value()
+            ? ""
+            : "; hosts with public addresses encrypt unless the masters have "
+              "--cluster_network_encryption=false"));
   }
   return absl::OkStatus();
 }
 
 absl::Status ClusterNetwork::Configure() {
-  overlay::Settings settings = SettingsOf(context_.options.network);
+  overlay::Settings settings =
+      SettingsOf(context_.options.network, leases_->table());
   absl::Status status;
   if (settings.encrypted() && !leases_->table().settings().encrypted())
     status = CheckCanEncrypt();

@@ -134,7 +134,9 @@ void AddNetworkFlags(master::MasterOptions::ClusterNetwork* network,
         return range.empty() ? absl::OkStatus() : overlay::CheckRange(range);
       });
   flags->Add(&network->encrypted, "cluster_network_encryption",
-             "Whether WireGuard encrypts the cluster network between hosts.");
+             "Whether WireGuard encrypts the cluster network between hosts. "
+             "Without this flag, it does if one of several hosts has a public "
+             "address.");
   flags->Add(&network->blocks_metadata, "block_cloud_metadata",
              "Whether a team's containers need the privilege cloud_metadata to "
              "reach the cloud's metadata service. It needs --cluster_network.");

@@ -220,14 +220,14 @@ void NoteEncryption(Session& session, OwnCluster& cluster,
   if (network["encrypted"].AsBool())
     return session.Progress(
         "WireGuard encrypts the containers' traffic between hosts.");
+  if (overlay::IsPublicAddress(ip))
+    return session.Progress(
+        "By default, WireGuard encrypts the containers' traffic once a second "
+        "host joins.");
   session.Progress(
       absl::StrCat("The containers' traffic between hosts is not encrypted. To "
                    "change that:\n  mesos settings set ",
                    settings::kEncryptionName, "=true"));
-  if (overlay::IsPublicAddress(ip))
-    session.Note(absl::StrCat(
-        "warning: ", ip,
-        " is a public address, so others may read and forge that traffic"));
 }
 
 std::vector<std::string> OtherMasters(const std::vector<io::Endpoint>& masters,
