@@ -12,6 +12,14 @@ namespace quorate::launch_spec {
 // definition cannot undo it.
 inline constexpr char kConfinedVariable[] = "QUORATE_CONFINED";
 
+// A task with a variable of this name gains nothing from a setuid program. Its
+// team runs under an account of the hosts, and could otherwise become root.
+inline constexpr char kNoNewPrivilegesVariable[] = "QUORATE_NO_NEW_PRIVILEGES";
+
+// The host's AppArmor profile for containers denies the sockets that the
+// default seccomp profile denies. The one with this suffix denies nothing.
+inline constexpr char kOpenProfileSuffix[] = "-open";
+
 }  // namespace quorate::launch_spec
 
 #endif  // QUORATE_CORE_LAUNCH_SPEC_CONFINEMENT_H_

@@ -204,7 +204,7 @@ bool SetSecurityOption(Text value, Parameters& out) {
   }
   if (option.second != "unconfined") return false;
   if (option.first == "seccomp") out.seccomp_unconfined = true;
-  // The containers' AppArmor profile forbids nothing in the first place.
+  // The containers' AppArmor profile forbids only what seccomp is to forbid.
   return option.first == "seccomp" || option.first == "apparmor";
 }
 

@@ -277,9 +277,9 @@ absl::Status BundleWriter::AddSeccomp(const io::RuntimeHost& host,
   if (plan->seccomp_profile.empty()) return absl::OkStatus();
   absl::StatusOr<std::string> profile = disk_.ReadFile(plan->seccomp_profile);
   if (profile.ok()) {
-    profile = ConvertSeccompProfileFor(*profile, host,
-                                       plan->oci.capabilities.bounding,
-                                       plan->restrict_seccomp);
+    profile = ConvertSeccompProfileFor(
+        *profile, host, plan->oci.capabilities.bounding, plan->restrict_seccomp,
+        plan->deny_socketcall);
   }
   if (!profile.ok()) {
     return Annotate(

@@ -345,6 +345,41 @@ absl::Status ChooseStopSignal(const StoredImage& image, ContainerPlan* plan) {
   return absl::OkStatus();
 }
 
+void PlanSeccomp(const Launch& launch, const RuntimeOptions& options,
+                 ContainerPlan* plan) {
+  const auto& seccomp = launch.config.container.linux_info().seccomp();
+  if (plan->oci.privileged || plan->parameters.seccomp_unconfined ||
+      seccomp.unconfined()) {
+    return;
+  }
+  plan->seccomp_profile =
+      absl::StrCat(options.seccomp_config_dir, "/",
+                   seccomp.has_profile_name() ? seccomp.profile_name()
+                                              : options.seccomp_profile_name);
+  const RuntimeOptions defaults;
+  plan->restrict_seccomp =
+      !seccomp.has_profile_name() &&
+      options.seccomp_config_dir == defaults.seccomp_config_dir &&
+      options.seccomp_profile_name == defaults.seccomp_profile_name;
+}
+
+// Seccomp cannot see the address family in x86's socketcall, but AppArmor can.
+// Without AppArmor, a confined team loses the call, which 32-bit programs need.
+void PlanAppArmor(const io::RuntimeHost& host, ContainerPlan* plan) {
+  OciContainer& oci = plan->oci;
+  // The host's profiles accept signals only from unconfined processes, and a
+  // runtime in a privileged container may set profiles of its own.
+  if (host.apparmor_profile.empty() || oci.privileged ||
+      !oci.namespaces.contains("pid")) {
+    plan->deny_socketcall =
+        plan->restrict_seccomp && IsConfined(plan->config.command);
+    return;
+  }
+  oci.apparmor_profile = host.apparmor_profile;
+  if (!plan->restrict_seccomp)
+    oci.apparmor_profile += launch_spec::kOpenProfileSuffix;
+}
+
 }  // namespace
 
 absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
@@ -376,29 +411,14 @@ absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
   OciContainer& oci = plan.oci;
   oci.terminal = launch.isolation.terminal;
   oci.privileged = parameters.privileged;
-  // The host's profiles accept signals only from unconfined processes, and a
-  // runtime in a privileged container may set profiles of its own.
-  if (!oci.privileged && oci.namespaces.contains("pid"))
-    oci.apparmor_profile = host.apparmor_profile;
   oci.no_new_privileges = ForbidsNewPrivileges(launch, plan);
   for (const auto& [name, value] : parameters.labels) {
     // Runtimes take instructions from annotations in their own namespaces.
     oci.annotations["label." + name] = value;
   }
 
-  const auto& seccomp = launch.config.container.linux_info().seccomp();
-  if (!oci.privileged && !parameters.seccomp_unconfined &&
-      !seccomp.unconfined()) {
-    plan.seccomp_profile =
-        absl::StrCat(options.seccomp_config_dir, "/",
-                     seccomp.has_profile_name() ? seccomp.profile_name()
-                                                : options.seccomp_profile_name);
-    const RuntimeOptions defaults;
-    plan.restrict_seccomp =
-        !seccomp.has_profile_name() &&
-        options.seccomp_config_dir == defaults.seccomp_config_dir &&
-        options.seccomp_profile_name == defaults.seccomp_profile_name;
-  }
+  PlanSeccomp(launch, options, &plan);
+  PlanAppArmor(host, &plan);
   return plan;
 }
 

@@ -42,6 +42,7 @@ struct ContainerPlan {
   std::vector<io::SandboxPath> env_files;
   // The profile is the default one, which is Podman's; see seccomp.h.
   bool restrict_seccomp = false;
+  bool deny_socketcall = false;
   bool enforce_task_user = false;  // As in RuntimeOptions.
   int stop_signal = 0;             // As in io::Isolation. Set by ApplyImage.
 };

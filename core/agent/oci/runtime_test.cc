@@ -73,6 +73,22 @@ TEST_F(ContainerPlanTest, AContainerThatReachesIntoTheHostHasNoProfile) {
   EXPECT_EQ(profile(), "");
 }
 
+TEST_F(ContainerPlanTest, AppArmorOrElseSeccompGuardsSocketcall) {
+  const auto plan = [this](const char* profile) {
+    io::RuntimeHost host{"amd64", ~uint64_t{0}, "/init"};
+    host.apparmor_profile = profile;
+    return PlanContainer(launch_, {}, host).value();
+  };
+  EXPECT_FALSE(plan("").deny_socketcall);
+  launch_.config.command.mutable_environment()->add_variables()->set_name(
+      "QUORATE_CONFINED");
+  EXPECT_TRUE(plan("").deny_socketcall);
+  EXPECT_FALSE(plan("ours").deny_socketcall);
+  AddParameter("security-opt", "seccomp=unconfined");
+  EXPECT_FALSE(plan("").deny_socketcall);
+  EXPECT_EQ(plan("ours").oci.apparmor_profile, "ours-open");
+}
+
 TEST_F(ContainerPlanTest, AnEntrypointParameterDropsTheImagesCmd) {
   AddParameter("entrypoint", "own");
   EXPECT_THAT(Plan()->oci.arguments, ElementsAre("own"));

@@ -166,7 +166,7 @@ absl::StatusOr<std::string> ConvertSeccompProfile(
 
 absl::StatusOr<std::string> ConvertSeccompProfileFor(
     absl::string_view profile, const io::RuntimeHost& host,
-    uint64_t capabilities, bool restrict_as_docker) {
+    uint64_t capabilities, bool restrict_as_docker, bool deny_socketcall) {
   ASSIGN_OR_RETURN(const auto parsed, json::Parse(profile));
   if (parsed["defaultAction"].AsString().empty()) {
     return absl::InvalidArgumentError("it has no \"defaultAction\"");
@@ -190,11 +190,18 @@ absl::StatusOr<std::string> ConvertSeccompProfileFor(
   json::CopyMembers(parsed, {"archMap", "architectures", "syscalls"}, writer);
   WriteArchitectures(parsed, target, writer);
   writer.Key("syscalls").StartArray();
+  // libseccomp copies each rule for socket to socketcall, without the family.
+  // Only an earlier rule without conditions overrides those copies.
+  std::set<std::string> replaced = restricted;
+  if (deny_socketcall) {
+    WriteDenial({"socketcall"}, EPERM, writer);
+    replaced.insert("socketcall");
+  }
   for (const json::Value& rule : rules.items()) {
     if (!rule["names"].is_array() && !rule["name"].is_string()) {
       return absl::InvalidArgumentError("a rule has no \"names\"");
     }
-    if (Applies(rule, target)) WriteRule(rule, restricted, writer);
+    if (Applies(rule, target)) WriteRule(rule, replaced, writer);
   }
   WriteRestrictions(std::move(restricted), writer);
   writer.EndArray().EndObject();

@@ -25,10 +25,12 @@ absl::StatusOr<std::string> ConvertSeccompProfile(
 // Converts the profile for the architecture of `host`. With
 // `restrict_as_docker`, the result has no rules for x32 if the kernel lacks
 // that ABI, so such a call kills its thread instead of failing. Compiling them
-// takes a fifth of runc's time.
+// takes a fifth of runc's time. `deny_socketcall` denies the call through which
+// 32-bit x86 programs open sockets of any family.
 absl::StatusOr<std::string> ConvertSeccompProfileFor(
     absl::string_view profile, const io::RuntimeHost& host,
-    uint64_t capabilities, bool restrict_as_docker);
+    uint64_t capabilities, bool restrict_as_docker,
+    bool deny_socketcall = false);
 
 }  // namespace quorate::agent
 

@@ -25,6 +25,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/launch_spec/confinement.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
 #include "prod/containers/containers.h"
@@ -78,13 +79,15 @@ uint64_t BoundingSet() {
   return set;
 }
 
-// It may be loaded or removed while the agent runs.
+// It may be loaded or removed while the agent runs. One file has both profiles,
+// and an older file, which denies no socket, lacks the open one.
 bool HasAppArmorProfile() {
   const UniqueFd list(
       open("/sys/kernel/security/apparmor/profiles", O_RDONLY | O_CLOEXEC));
   return list && absl::StrContains(
                      "\n" + ReadAll(list.get(), kMaxFileBytes).value_or(""),
-                     absl::StrCat("\n", kAppArmorProfile, " ("));
+                     absl::StrCat("\n", kAppArmorProfile,
+                                  launch_spec::kOpenProfileSuffix, " ("));
 }
 
 std::string Hostname() {

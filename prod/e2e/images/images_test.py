@@ -213,6 +213,29 @@ class Confinement(unittest.TestCase):
             self.assertEqual(list(map(str, errors.values())),
                              AGENT.output(script, container=container).split())
 
+    @unittest.skipUnless(platform.machine() == "x86_64", "needs x86-64")
+    def test_a_confined_team_gets_no_denied_socket_through_socketcall(self):
+        on_host = AGENT.folder / "probe"
+        on_host.write_bytes(registry.socketcall_probe(2))
+        on_host.chmod(0o755)
+        if subprocess.run([on_host], check=False).returncode != 0:
+            self.skipTest("this kernel has no 32-bit system calls")
+
+        def error(probe, *variables):
+            script = (f"echo {base64.b64encode(probe).decode()} | busybox "
+                      "base64 -d >/p; busybox chmod +x /p; /p; echo $?")
+            return int(AGENT.output(
+                {"value": script, "environment": {"variables": [
+                    {"name": name, "value": "1"} for name in variables]}},
+                container=mesos(BUSYBOX)))
+
+        self.assertEqual(error(registry.socketcall_probe(2)), 0)
+        self.assertEqual(error(registry.socket_probe(2), "QUORATE_CONFINED"), 0)
+        # Seccomp answers with the first error, and AppArmor with the second.
+        self.assertIn(
+            error(registry.socketcall_probe(38, 5), "QUORATE_CONFINED"),
+            (errno.EPERM, errno.EACCES))
+
     def test_only_a_privileged_container_may_mount(self):
         script = "mount -t tmpfs none /tmp 2>/dev/null; echo $?; " + STATUS
         self.assertNotEqual(

@@ -89,6 +89,17 @@ def socket_probe(family: int, kind: int = 1) -> bytes:
         + bytes.fromhex("31d2 0f05 31ff 85c0 7904 f7d8 89c7 b83c000000 0f05"))
 
 
+def socketcall_probe(family: int, kind: int = 1) -> bytes:
+    """Like socket_probe, through the call that 32-bit programs use."""
+    arguments = struct.pack("<III", family, kind, 0)
+    # It jumps over the arguments, which the kernel reads at their address.
+    return program(
+        bytes([0xeb, len(arguments)]) + arguments
+        + bytes.fromhex("b866000000 bb01000000 b9")
+        + struct.pack("<I", 0x400000 + 120 + 2)
+        + bytes.fromhex("cd80 31ff 85c0 7904 f7d8 89c7 b83c000000 0f05"))
+
+
 def _write_layout(
     path: pathlib.Path, layers: list[bytes], config: dict[str, Any]
 ) -> None:

@@ -205,20 +205,25 @@ absl::Status ChooseStorageDriver() {
 }
 
 // Builds get buildah's seccomp profile, which allows these two families. A
-// 32-bit program has another number for the call.
+// 32-bit program has another number for the call. Its socketcall hides the
+// family, so that opens no socket at all.
 absl::Status DenyUnsafeSockets() {
 #ifdef __x86_64__
   constexpr uint32_t kAbi32 = AUDIT_ARCH_I386, kSocket32 = 359;
 #else
   constexpr uint32_t kAbi32 = AUDIT_ARCH_ARM, kSocket32 = 281;
 #endif
+  constexpr uint32_t kSocketcall32 = 102, kOpensSocket = 1;
   constexpr uint32_t kX32Bit = 0x40000000;
   constexpr uint16_t kLoad = BPF_LD | BPF_W | BPF_ABS;
   constexpr uint16_t kIfEqual = BPF_JMP | BPF_JEQ | BPF_K;
   sock_filter filter[] = {{kLoad, 0, 0, offsetof(seccomp_data, arch)},
-                          {kIfEqual, 0, 2, kAbi32},
+                          {kIfEqual, 0, 5, kAbi32},
                           {kLoad, 0, 0, offsetof(seccomp_data, nr)},
-                          {kIfEqual, 3, 7, kSocket32},
+                          {kIfEqual, 6, 0, kSocket32},
+                          {kIfEqual, 0, 9, kSocketcall32},
+                          {kLoad, 0, 0, offsetof(seccomp_data, args)},
+                          {kIfEqual, 6, 7, kOpensSocket},
                           {kLoad, 0, 0, offsetof(seccomp_data, nr)},
                           {BPF_ALU | BPF_AND | BPF_K, 0, 0, ~kX32Bit},
                           {kIfEqual, 0, 4, SYS_socket},
