@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/auth/security.h"
 #include "core/master/agents/reservation_limits.h"
 #include "core/master/auth/checks.h"
 #include "core/master/operations/operations.h"
@@ -48,6 +49,15 @@ void RelayPowerOff(Agent& agent, const std::string& notice, Cluster& cluster,
                            &mesos::v1::Label::key) > 0)
       SendMessage(*framework, agent.id, wire::kPowerOff, notice);
   }
+}
+
+// Such an agent must get no more tasks and secrets. A host that has joined is
+// removed by `mesos hosts remove` instead, which first shuts its agent down.
+bool HasLostLogin(Context& context, const AgentConnection& connection) {
+  return connection.authenticated() && context.options.joining == nullptr &&
+         context.security != nullptr &&
+         !context.security->settings().credentials().Has(
+             connection.principal());
 }
 
 }  // namespace
@@ -146,6 +156,10 @@ void Agents::OnMessage(AgentConnection& connection,
         return;
       }
       return reregistration_.OnReregister(connection, std::move(message));
+    case wire::AgentMessage::kPong:
+      if (!HasLostLogin(context_, connection)) break;
+      return connection.Break(absl::UnauthenticatedError(
+          "its principal has been removed from --credentials"));
     default:
       break;
   }
