@@ -77,9 +77,10 @@ void AnnouncePlainText(Review& review) {
       if (earlier.contains(name)) continue;
       review.Announce(
           Consequence::Kind::kExposure, after->id,
-          absl::StrCat("Until ", name,
-                       " has a certificate, it has no HTTPS, and plain HTTP is "
-                       "not redirected; see 'mesos https'"));
+          absl::StrCat(
+              "Until ", name,
+              " has a certificate, it has no HTTPS, and a new route "
+              "that redirects to HTTPS answers 503; see 'mesos https'"));
     }
   }
 }
