@@ -9,6 +9,7 @@
 // * check: fails if anything of ours has gone.
 // * rules, routes, forwarding: run `nft -f`, `ip -batch` and `bridge -batch`.
 // * bridge_rules: runs `nft -f`. If the kernel lacks them, "firewall" warns.
+// * ipv6_rules: runs `nft -f`, unless the kernel has no IPv6.
 // * peers: replaces all peers of WireGuard.
 // * loopback: lets 127.0.0.1 reach the host ports of the given interfaces.
 // * resolver: starts the resolver if necessary, and replaces all its records.

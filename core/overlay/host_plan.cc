@@ -26,10 +26,11 @@ constexpr char kName[] = "name";  // The value has its records.
 constexpr char kServiceFlows[] = "service flows";
 constexpr char kPortFlows[] = "port flows";
 constexpr char kBridgeRules[] = "bridge";  // The value has the whole table.
+constexpr char kIpv6Rules[] = "ipv6";      // Likewise.
 constexpr char kLoopback[] = "loopback";
 constexpr char kReset[] = "reset";  // The key is a line for that action.
 
-// This is both an owner and the kind of its one row, which has a chain's rules.
+// This is both an owner and the kind of its row, which has a chain's rules.
 constexpr char kRestrictions[] = "all restrictions";
 constexpr char kExclusionsOwner[] = "all exclusions";
 constexpr char kMetadataOwner[] = "no metadata";
@@ -75,6 +76,20 @@ void AddRestrictionRules(const RestrictedPorts& ports, const HostConfig& config,
       absl::StrAppend(&text, rule, " ip saddr ", network, " accept\n");
     absl::StrAppend(&text, rule, " drop\n");
   }
+}
+
+// A program on the host's network often listens on IPv6 too. The cluster and
+// the admitted networks use only IPv4, so no other host needs that way in.
+std::string RenderIpv6Rules(const HostConfig& config,
+                            const std::set<uint32_t>& closed_ports) {
+  const std::string table = "table ip6 " + config.table();
+  std::string text = absl::StrCat("add ", table, "\ndelete ", table, "\n");
+  if (closed_ports.empty()) return text;
+  return absl::StrCat(
+      text, table, " { chain restricted {\n",
+      "type filter hook input priority filter - 1;\n",
+      "iifname != \"lo\" tcp flags & (syn | ack) == syn tcp dport { ",
+      absl::StrJoin(closed_ports, ", "), " } drop\n}\n}\n");
 }
 
 void AddExclusionRows(const Routing::Exclusions& exclusions, Rows& rows) {
@@ -195,6 +210,16 @@ void AddBridgeCall(const HostConfig& config, const Rows& removed,
     AddCall("bridge_rules", rules->second, calls);
   } else if (removed.contains({kBridgeRules, ""})) {
     AddCall("bridge_rules", RenderBridgeRules(config, {}), calls);
+  }
+}
+
+// So do these.
+void AddIpv6Call(const HostConfig& config, const Rows& removed,
+                 const Rows& added, std::vector<io::HostCall>& calls) {
+  if (const auto rules = added.find({kIpv6Rules, ""}); rules != added.end()) {
+    AddCall("ipv6_rules", rules->second, calls);
+  } else if (removed.contains({kIpv6Rules, ""})) {
+    AddCall("ipv6_rules", RenderIpv6Rules(config, {}), calls);
   }
 }
 
@@ -337,8 +362,12 @@ void HostPlan::AddRows(const std::string& owner, const HostConfig& config,
   if (owner == kRestrictions) {
     std::string& text = rows[{kRestrictions, ""}];
     text = absl::StrCat("flush chain ip ", config.table(), " restricted\n");
-    for (const auto& [id, ports] : restricted_)
+    std::set<uint32_t> all;
+    for (const auto& [id, ports] : restricted_) {
       AddRestrictionRules(ports, config, text);
+      for (const auto& [port, networks] : ports) all.insert(port);
+    }
+    if (!all.empty()) rows[{kIpv6Rules, ""}] = RenderIpv6Rules(config, all);
     return;
   }
   if (owner == kMetadataOwner) {
@@ -453,6 +482,7 @@ std::vector<io::HostCall> HostPlan::TakeChanges(const HostConfig& config) {
   AddBridgeCall(config, removed, added, calls);
   if (std::string rules = RenderRules(config, removed, added); !rules.empty())
     calls.push_back({"rules", PublishedPortsIn(added), std::move(rules)});
+  AddIpv6Call(config, removed, added, calls);
   AddConnectionCalls(removed, added, calls);
   AddCall("names", KeyLines(removed, kName) + RecordLines(added), calls);
   AddCall("flows", EndedFlows(removed, added), calls);
@@ -471,6 +501,7 @@ std::vector<io::HostCall> HostPlan::TakeAll(const HostConfig& config) {
   AddBridgeCall(config, removed, all, calls);
   calls.push_back({"rules", PublishedPortsIn(all),
                    RenderChains(config) + RenderRules(config, {}, all)});
+  AddIpv6Call(config, removed, all, calls);
   AddDeviceCalls({}, all, calls);
   AddCall("resolver", RecordLines(all), calls);
   AddConnectionCalls(removed, all, calls);

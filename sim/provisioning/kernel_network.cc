@@ -15,8 +15,8 @@ namespace {
 constexpr size_t kGatewayArgument = 7;  // See overlay::DeviceArguments.
 // These configure what the model does not have.
 constexpr absl::string_view kActionsWithoutEffect[] = {
-    "bridge_rules", "firewall", "flows",      "listeners",     "loopback",
-    "peers",        "redirect", "task_rules", "try_encryption"};
+    "bridge_rules", "firewall", "flows",    "ipv6_rules", "listeners",
+    "loopback",     "peers",    "redirect", "task_rules", "try_encryption"};
 
 std::vector<std::string> Pieces(absl::string_view text,
                                 const char* separators) {

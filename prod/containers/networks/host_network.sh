@@ -79,7 +79,9 @@ remove() {
     [ -n "$(ip -4 address show dev "$device")" ] || ip link delete "$device"
   fi
   nft "add table ip $table; delete table ip $table"
-  ! nft list tables | grep -qx "table bridge $table" || nft delete table bridge "$table"
+  for family in bridge ip6; do
+    ! nft list tables | grep -qx "table $family $table" || nft delete table $family "$table"
+  done
   stop guard
   close_iptables
   rm -f reset.passed firewall.passed firewall.obstacle udp.taken bridge.unguarded
@@ -542,6 +544,7 @@ case $action in
   try_encryption | encrypt_alone) "$action" ;;
   rules) write_rules "$@" ;;
   bridge_rules) bridge_rules ;;
+  ipv6_rules) if [ -d /proc/sys/net/ipv6 ]; then nft -f -; else cat >/dev/null; fi ;;
   routes) exec ip -batch - ;;
   forwarding) exec bridge -batch - ;;
   peers)

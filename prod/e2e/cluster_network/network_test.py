@@ -3,7 +3,9 @@
 import contextlib
 import ctypes
 import glob
+import json
 import shutil
+import socket
 import unittest
 
 from prod.e2e.cluster_network.fixture import ECHO, UPSTREAM, NetworkCluster
@@ -25,6 +27,12 @@ http { access_log off; client_body_temp_path t; proxy_temp_path t;
   server { listen 80; location / { %s; } } }
 END
 exec /usr/sbin/nginx -e stderr -p $PWD -c nginx.conf"""
+DUAL_STACK = """exec python3 -c '
+import signal, socket
+servers = [socket.create_server(("", port), family=socket.AF_INET6,
+                                dualstack_ipv6=True, backlog=999)
+           for port in (31010, 31011)]
+signal.pause()'"""
 UNBOUND = """server:
   interface: %s
   access-control: 10.0.0.0/8 allow
@@ -190,6 +198,47 @@ class NetworkTest(unittest.TestCase):
         self.assertEqual(self.web.ask(ip, port=31008, seconds=2),
                          "TimeoutError")
         self.assertIn(self.server, self.web.ask(ip, port=31007))
+
+    def test_a_host_port_does_not_bypass_a_password(self):
+        net, agent, outsider = self.net, self.net.agents[1], "203.0.113.9"
+        net.deploy(net.app(
+            "/pay/locked", 1, "/pay", healthChecks=check(7, "MESOS_TCP"),
+            container=ports({"containerPort": 7, "hostPort": 31009}),
+            labels={"HAPROXY_GROUP": "none",
+                    "HAPROXY_0_BASIC_AUTH": "ann:$5$salt$" + "a" * 43}))
+        hosts.OPERATOR.run(["ip", "address", "add", outsider, "dev", "lo"]
+                           ).check_returncode()
+        agent.host.run(["ip", "route", "add", outsider, "via", UPSTREAM]
+                       ).check_returncode()
+
+        def connect(port, source):
+            socket.create_connection((agent.ip, port), 3, (source, 0)).close()
+
+        connect(31007, outsider)
+        self.assertRaises(TimeoutError, connect, 31009, outsider)
+        # In a cluster made by hand, this could be a load balancer's host.
+        connect(31009, UPSTREAM)
+
+    def test_a_guarded_host_port_is_closed_over_ipv6(self):
+        net, host = self.net, self.net.agents[1].host
+        routes = host.run(["ip", "-j", "route", "get", UPSTREAM]).stdout
+        for where, address, device in (
+                (hosts.OPERATOR, "fd77::1/64", "bridge0"),
+                (host, "fd77::2/64", json.loads(routes)[0]["dev"])):
+            done = where.run(["ip", "address", "add", address, "dev", device,
+                              "nodad"])
+            if done.returncode != 0:
+                self.skipTest("this host has no IPv6: " + done.stderr)
+        net.deploy(net.app(
+            "/pay/both", 1, cmd=DUAL_STACK, networks=[{"mode": "host"}],
+            ports=[31010, 31011], requirePorts=True,
+            healthChecks=[{"protocol": "TCP", "portIndex": 1,
+                           "intervalSeconds": 1, "maxConsecutiveFailures": 0}],
+            labels={"HAPROXY_GROUP": "none",
+                    "HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL": "192.0.2.1"}))
+        socket.create_connection(("fd77::2", 31011), 20).close()
+        self.assertRaises(TimeoutError, socket.create_connection,
+                          ("fd77::2", 31010), 3)
 
     def test_a_task_cannot_use_the_address_of_another(self):
         server = self.net.shell("/shop/echo")
