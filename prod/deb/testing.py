@@ -82,7 +82,9 @@ def stand_in_package(directory: pathlib.Path, name: str, number: str,
     files = {"DEBIAN/control": control, **(files or {})}
     with tempfile.TemporaryDirectory() as tree:
         for path, content in files.items():
-            stage.new_file(pathlib.Path(tree, path)).write_bytes(content)
+            file = stage.new_file(pathlib.Path(tree, path))
+            file.write_bytes(content)
+            file.chmod(0o755 if content.startswith(b"#!") else 0o644)
         for path in "", "DEBIAN":
             pathlib.Path(tree, path).chmod(0o755)
         subprocess.run(["dpkg-deb", "--build", tree, package], check=True,

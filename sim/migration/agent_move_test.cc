@@ -179,14 +179,14 @@ class AgentMoveTest : public testing::Test {
   // files of the old agent's directories.
   void Finish(bool forward, std::vector<Tree> old) {
     const absl::Status status = Move(forward);
+    ASSERT_TRUE(status.ok()) << status;
     // A return has nothing to do if the adoption has not begun.
-    ASSERT_TRUE(status.ok() || (!forward && absl::StrContains(status.message(),
-                                                              "not adopted")))
-        << status;
+    const bool is_unmoved =
+        !report_.empty() && report_.back().ends_with("was never adopted");
     files_->LosePower(random_);
     const std::string suffix = forward ? ".mesos" : "";
     std::vector<Tree> now = OldFiles(suffix);
-    if (!forward && status.ok()) {
+    if (!forward && !is_unmoved) {
       EXPECT_FALSE(now[0].contains("/slaves/latest"));
     }
     now[0].erase("/slaves/latest");
@@ -315,8 +315,15 @@ TEST_F(AgentMoveTest, RefusesWhileTheDirectoryIsInUse) {
   ExpectRefusal(false, "an agent still runs in");
 }
 
-TEST_F(AgentMoveTest, RefusesWhatItCannotCarryOver) {
+TEST_F(AgentMoveTest, AnAgentThatWasNeverAdoptedReturnsUnchanged) {
+  const std::vector<Tree> before = OldFiles();
+  EXPECT_TRUE(Move(false).ok());
+  EXPECT_EQ(OldFiles(), before);
+  Write(Work("/meta/address"));  // Only Quorate's agent has this file.
   ExpectRefusal(false, "was not adopted");
+}
+
+TEST_F(AgentMoveTest, RefusesWhatItCannotCarryOver) {
   const std::string info = Work("/meta/resources/resources.info");
   Write(Work("/meta/resources/resources.target"));
   ExpectRefusal(true, "resources.target is an unfinished change");

@@ -288,6 +288,25 @@ absl::Status RecreateVolume(io::Disk& disk, std::string directory) {
   return absl::OkStatus();
 }
 
+// The adoption has not begun, or an earlier call has undone it.
+absl::Status ReturnUnmoved(io::Disk& disk, const WorkDir& work_dir,
+                           const ReturnAgentOptions& options, Report& report) {
+  const Layout& layout = work_dir.layout();
+  ASSIGN_OR_RETURN(const bool is_mesos,
+                   agent::IsMesosMeta(disk, layout.old_meta));
+  if (!is_mesos && !layout.was_returned) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        work_dir.path(), " is Quorate's, and has no meta", kOldSuffix,
+        ": it was not adopted, or the way back has been closed"));
+  }
+  report.push_back(absl::StrCat(work_dir.path(), layout.was_returned
+                                                     ? " is already returned"
+                                                     : " was never adopted"));
+  // Quorate's agent may have run in another work directory.
+  return is_mesos && !options.dry_run ? options.restore_host({})
+                                      : absl::OkStatus();
+}
+
 }  // namespace
 
 std::string HostnameOfOldAgent(io::Disk& disk, const std::string& work_dir) {
@@ -342,18 +361,8 @@ absl::Status ReturnAgent(io::Disk& disk, const ReturnAgentOptions& options,
   WorkDir work_dir(disk);
   RETURN_IF_ERROR(work_dir.Open(options.work_dir, options.dry_run));
   const Layout& layout = work_dir.layout();
-  if (layout.phase == LayoutPhase::kOld && !layout.was_returned) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(work_dir.path(), " has no meta", kOldSuffix,
-                     ": it was not adopted, or the way back has been closed"));
-  }
-  if (layout.phase == LayoutPhase::kOld) {
-    report.push_back(work_dir.path() + " is already returned");
-    const auto is_mesos = agent::IsMesosMeta(disk, layout.old_meta);
-    if (!is_mesos.value_or(false) || options.dry_run) return is_mesos.status();
-    // An earlier release did not do this.
-    return options.restore_host({});
-  }
+  if (layout.phase == LayoutPhase::kOld)
+    return ReturnUnmoved(disk, work_dir, options, report);
   if (!options.precheck) RETURN_IF_ERROR(work_dir.LockOutAgent());
   auto stored = ReadReservations(disk, layout.old_meta);
   if (!stored.ok()) return stored.status();

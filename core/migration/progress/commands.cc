@@ -16,6 +16,7 @@
 #include "core/json/copy.h"
 #include "core/migration/definitions/definitions.h"
 #include "core/migration/file/records.h"
+#include "core/migration/progress/host_steps.h"
 
 namespace quorate::migration {
 namespace {
@@ -277,55 +278,35 @@ std::string Commands::ReturnCommand(const std::string& host) const {
                       MarathonFlag("--marathon=", migration_.current));
 }
 
-// The package is only unpacked, because it replaces the programs of Mesos.
 std::vector<std::string> Commands::CheckAdoption(
     const std::string& host) const {
-  constexpr char kPrograms[] = R"("$PWD"/quorate.check/usr/libexec/quorate/)";
-  return {
-      "apt-get install --download-only ./quorate_*.deb",
-      "dpkg-deb -x ./quorate_*.deb quorate.check",
-      // With the settings of mesos-agent.service, but for its default work
-      // directory, in which the agent would not find the volumes.
-      absl::StrCat(
-          "systemd-run --pipe --wait -E MESOS_CONTAINERIZERS=docker,mesos "
-          "--property=EnvironmentFile=-/etc/default/mesos{,-slave,-agent} ",
-          kPrograms, "mesos-agent --check_config ",
-          "--config_dir=-/etc/mesos/zk:-/etc/mesos-slave:-/etc/mesos-agent ",
-          ShellWord("--master=" + MastersOf(migration_.current.cluster))),
-      absl::StrCat(kPrograms, AdoptCommand(host), " --precheck")};
+  return CheckQuoratePackage(ShellWord(MastersOf(migration_.current.cluster)),
+                             AdoptCommand(host) + " --precheck");
 }
 
 std::vector<std::string> Commands::CheckReturn(const std::string& host) const {
-  return {"apt-get install --download-only --reinstall mesos",
-          ReturnCommand(host) + " --precheck"};
+  return CheckMesosPackage(ReturnCommand(host) + " --precheck");
 }
 
 std::vector<std::string> Commands::AdoptAgent(const std::string& host) const {
-  // Mesos does not read /etc/mesos-agent, so its settings stay as they are.
-  return {
-      "systemctl disable --now mesos-slave", "apt-get install ./quorate_*.deb",
-      absl::StrCat("echo ", ShellWord(MastersOf(migration_.current.cluster)),
-                   " | install -D -m 644 /dev/stdin /etc/mesos-agent/master"),
-      AdoptCommand(host), "systemctl enable --now mesos-agent"};
+  return InstallQuorate(ShellWord(MastersOf(migration_.current.cluster)),
+                        AdoptCommand(host));
 }
 
 std::vector<std::string> Commands::ReturnAgent(const std::string& host) const {
-  std::vector<std::string> commands;
-  if (migration_.current.Serves(host)) {
-    // The agent leaves its cluster; systemd would restart it a second later.
-    commands = {"systemctl kill --kill-whom=main --signal=USR1 mesos-agent",
-                "sleep 0.5"};
-  }
-  commands.insert(
-      commands.end(),
-      {"systemctl disable --now mesos-agent", ReturnCommand(host),
-       "apt-get remove quorate", "apt-get install --reinstall mesos"});
+  std::vector<std::string> commands = ReinstallMesos(ReturnCommand(host));
   const auto& down = migration_.old.down_machines;
   if (const auto machine = down.find(host); machine != down.end()) {
-    commands.push_back(
-        PostToOldMaster("/machine/up", Value(Value::Array{*machine->second})));
+    // The master refuses this for a machine that is already up.
+    commands.push_back(absl::StrCat(
+        "machines=$(", kCurl, " ",
+        UrlOf(migration_.old.cluster.cluster, "/maintenance/status"),
+        ") && if grep -qF ", ShellWord(json::ToText(Value(host))),
+        R"( <<<"$machines"; then )",
+        PostToOldMaster("/machine/up", Value(Value::Array{*machine->second})),
+        "; fi"));
   }
-  commands.emplace_back("systemctl enable --now mesos-slave");
+  commands.emplace_back("systemctl start mesos-slave");
   return commands;
 }
 

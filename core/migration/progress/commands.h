@@ -1,7 +1,8 @@
 // The shell commands of a migration. Every name and value in them is quoted.
 //
-// This is the complete list, and none of them can destroy a volume: there is no
-// wipe, no deletion of an app, and no agent is marked as gone.
+// With host_steps.h, this is the complete list. None of them can destroy a
+// volume: there is no wipe, no deletion of an app, and no agent is marked as
+// gone.
 
 #ifndef QUORATE_CORE_MIGRATION_PROGRESS_COMMANDS_H_
 #define QUORATE_CORE_MIGRATION_PROGRESS_COMMANDS_H_

@@ -26,8 +26,8 @@ struct NextStep {
   // The host on which the commands run. Empty for the operator's machine.
   std::string host = {};
   bool done = false;
-  // These come first, and change neither cluster. They fail if a later step
-  // would be refused on `check_host`, where they run.
+  // These come first, and run on `check_host`. They fail if a later step would
+  // be refused or unsafe.
   std::vector<std::string> checks = {};
   std::string check_host = {};
 };
@@ -43,6 +43,11 @@ NextStep StepForward(const Migration& migration, const Commands& commands,
                      const StepOptions& options);
 NextStep StepBack(const Migration& migration, const Commands& commands,
                   const StepOptions& options);
+// The same while the new cluster cannot be read, so `migration.current` is
+// empty. Its tasks end with their agents, instead of moving first.
+NextStep StepBackWithoutQuorate(const Migration& migration,
+                                const Commands& commands,
+                                const StepOptions& options);
 
 // ---- For both directions ----
 

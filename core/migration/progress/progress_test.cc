@@ -263,6 +263,40 @@ TEST_F(ProgressTest, TheWayBackSettlesAWindowFirstAndRestoresItLast) {
   EXPECT_HAS(Next(/*back=*/true), "DEACTIVATE_AGENT");
 }
 
+TEST_F(ProgressTest, TheWayBackNeedsNoWorkingQuorate) {
+  file_.apps[0] = With(file_.apps[0], "labels",
+                       Json("{'MARATHON_SINGLE_INSTANCE_APP':'true'}"));
+  file_.jobs = {Json("{'name':'report'}")};
+  old_.jobs = {Json("{'name':'report','disabled':true}")};
+  old_.apps = new_.apps;
+  old_.instances.clear();
+  old_.agents.pop_back();
+  old_.down_machines = {Json("{'hostname':'b'}")};
+  new_ = {};
+  const auto next = [&] {
+    const Migration migration{ClusterIndex(file_), ClusterIndex(old_),
+                              ClusterIndex(new_)};
+    const NextStep step =
+        StepBackWithoutQuorate(migration, {migration, {"file"}}, {});
+    return absl::StrJoin(ProgressLines(ReportWithoutQuorate("down", step)),
+                         "\n");
+  };
+  EXPECT_HAS(next(), "# Quorate cannot be read: down\n");
+  EXPECT_HAS(next(), "# On b, as root:\n");
+  old_.agents = file_.agents;
+  old_.down_machines.clear();
+  EXPECT_HAS(next(), R"(/v2/apps/db -d '{"instances":1}')");
+  // A spare agent may still run the app that allows no surplus.
+  old_.apps[1] = file_.apps[1];
+  EXPECT_HAS(next(), "# First, on each agent that Quorate still has");
+  EXPECT_HAS(next(), R"(/v2/apps/web -d '{"instances":2}')");
+  old_.apps = file_.apps;
+  old_.instances = file_.instances;
+  EXPECT_HAS(next(), "enable report in the old one");
+  old_.jobs = file_.jobs;
+  EXPECT_HAS(next(), "Everything is back");
+}
+
 TEST_F(ProgressTest, ItListsWhatDiffersFromTheExport) {
   old_.apps = {With(Counted(file_.apps[0], 3), "cmd", Json("'x'"))};
   old_.jobs = {Json("{'name':'j'}")};

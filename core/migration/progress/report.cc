@@ -178,6 +178,21 @@ Value CommandList(const std::vector<std::string>& commands) {
   return Value(Value::Array(commands.begin(), commands.end()));
 }
 
+Value StepAsJson(const NextStep& next) {
+  return Value(Value::Object{{"description", Value(next.description)},
+                             {"host", Value(next.host)},
+                             {"commands", CommandList(next.commands)},
+                             {"checks", CommandList(next.checks)},
+                             {"check_host", Value(next.check_host)},
+                             {"done", Value(next.done)}});
+}
+
+std::vector<std::string> UnreadableLines(absl::string_view cause) {
+  return {"Quorate cannot be read: " + text::Escaped(cause),
+          "The steps therefore end its tasks with their agents. If Quorate can "
+          "be repaired, ask again after that, and they will move first."};
+}
+
 void AddCommandLines(const Value& list, std::vector<std::string>& lines) {
   const Value::Array& commands = list.items();
   for (const Value& command : commands) {
@@ -199,21 +214,23 @@ Value ProgressReport(const Migration& migration, const NextStep& next) {
   for (const auto& [host, agent] : migration.file.agents) {
     agents[host] = Value(PlaceOf(migration, host));
   }
-  return Value(Value::Object{
-      {"counts", Totals(migration)},
-      {"apps", Value(std::move(apps))},
-      {"agents", Value(std::move(agents))},
-      {"differences", Differences(migration)},
-      {"next", Value(Value::Object{{"description", Value(next.description)},
-                                   {"host", Value(next.host)},
-                                   {"commands", CommandList(next.commands)},
-                                   {"checks", CommandList(next.checks)},
-                                   {"check_host", Value(next.check_host)},
-                                   {"done", Value(next.done)}})}});
+  return Value(Value::Object{{"counts", Totals(migration)},
+                             {"apps", Value(std::move(apps))},
+                             {"agents", Value(std::move(agents))},
+                             {"differences", Differences(migration)},
+                             {"next", StepAsJson(next)}});
+}
+
+Value ReportWithoutQuorate(const std::string& cause, const NextStep& next) {
+  return Value(
+      Value::Object{{"unreadable", Value(cause)}, {"next", StepAsJson(next)}});
 }
 
 std::vector<std::string> ProgressLines(const Value& report) {
-  std::vector<std::string> lines = CountLines(report);
+  std::vector<std::string> lines =
+      report["unreadable"].is_null()
+          ? CountLines(report)
+          : UnreadableLines(report["unreadable"].AsString());
   const Value::Array& differences = report["differences"].items();
   if (!differences.empty())
     lines.insert(lines.end(), {"", "Since the export:"});

@@ -18,6 +18,9 @@ namespace quorate::migration {
 //  "differences": ["..."],
 //  "next": {"description": "...", "host": "", "commands": [], "done": false}}
 json::Value ProgressReport(const Migration& migration, const NextStep& next);
+// {"unreadable": "...", "next": {...}}
+json::Value ReportWithoutQuorate(const std::string& cause,
+                                 const NextStep& next);
 
 // Formats the report for a terminal. Every line but a command is a comment of
 // the shell, so pasting too much does no harm.

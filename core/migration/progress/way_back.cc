@@ -2,9 +2,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/migration/jobs/switch_plan.h"
+#include "core/migration/progress/host_steps.h"
 #include "core/migration/progress/next_step.h"
 
 namespace quorate::migration {
@@ -18,14 +21,14 @@ class WayBack {
   using Step = std::optional<NextStep>;
 
   WayBack(const Migration& migration, const Commands& commands,
-          const StepOptions& options)
+          const StepOptions& options, std::vector<std::string> apps)
       : migration_(migration),
         file_(migration.file),
         old_(migration.old),
         current_(migration.current),
         commands_(commands),
         options_(options),
-        apps_(MovingApps(migration, options)) {}
+        apps_(std::move(apps)) {}
 
   NextStep Next() const {
     std::optional<std::string> moved;
@@ -49,10 +52,83 @@ class WayBack {
       return {"Switch the jobs back.", {commands_.SwitchJobs(/*back=*/true)}};
     }
     if (!missing.empty()) {
-      return {absl::StrCat("Wait for the old cluster to register ",
-                           ListSome(missing), ", or go on with --agent.")};
+      return AwaitRegistration(missing);
     }
     if (moved) return EmptyHost(*moved);
+    return Finish();
+  }
+
+  NextStep NextWithoutQuorate() const {
+    std::optional<std::string> away;
+    std::vector<std::string> missing;
+    for (const auto& [host, agent] : file_.agents) {
+      if (options_.host.value_or(host) != host) continue;
+      if (old_.agents.contains(host)) {
+        if (Step step = ResumeLaunches(host)) return *step;
+      } else if (!IsBetweenClusters(migration_, host)) {
+        missing.push_back(host);
+      } else if (!away) {
+        away = host;
+      }
+    }
+    if (Step step = RaiseCounts(/*exclusive=*/false)) return *step;
+    if (!missing.empty()) return AwaitRegistration(missing);
+    if (away) return ReturnAgent(*away);
+    if (options_.host) return Finish();
+    // These must not start while a spare agent may still run them.
+    if (Step step = RaiseCounts(/*exclusive=*/true)) {
+      step->checks = {StopQuorateAgent()};
+      step->check_host = "each agent that Quorate still has";
+      return *step;
+    }
+    if (Step step = EnableJobs()) return *step;
+    return Finish();
+  }
+
+ private:
+  static NextStep AwaitRegistration(const std::vector<std::string>& hosts) {
+    return {
+        absl::StrCat("Wait for the old cluster to register ", ListSome(hosts),
+                     ", where mesos-slave must run, or go on with --agent.")};
+  }
+
+  // An exclusive app allows no surplus instance, and has no volume that would
+  // tie its instances to their hosts.
+  Step RaiseCounts(bool exclusive) const {
+    NextStep step{"Start instances in the old cluster."};
+    for (const std::string& id : apps_) {
+      const IndexedApp& exported = file_.App(id);
+      const int64_t home = exported.count - CountAway(id);
+      if ((exported.stops_first && !exported.resident) != exclusive ||
+          old_.App(id).count >= home) {
+        continue;
+      }
+      if (old_.App(id).deploying) {
+        return NextStep{absl::StrCat("Wait for the deployment of ", id,
+                                     " in the old cluster.")};
+      }
+      step.commands.push_back(commands_.ScaleOld(id, home));
+    }
+    return step.commands.empty() ? Step() : step;
+  }
+
+  Step EnableJobs() const {
+    std::vector<std::string> disabled;
+    for (const auto& [name, job] : old_.jobs) {
+      if (file_.jobs.contains(name) && IsEnabled(*file_.jobs.at(name)) &&
+          !IsEnabled(*job)) {
+        disabled.push_back(name);
+      }
+    }
+    if (disabled.empty()) return std::nullopt;
+    return NextStep{
+        absl::StrCat("Switch the jobs back. If Quorate's Chronos does not "
+                     "answer, stop it, and enable ",
+                     ListSome(disabled), " in the old one by hand."),
+        {commands_.SwitchJobs(/*back=*/true)}};
+  }
+
+  NextStep Finish() const {
     if (Step step = AwaitHealth()) return *step;
     if (Step step = RestoreMaintenance()) return *step;
     return {.description = options_.host
@@ -61,7 +137,6 @@ class WayBack {
             .done = true};
   }
 
- private:
   // Undoes only what the export does not show.
   Step ResumeLaunches(const std::string& host) const {
     NextStep step{absl::StrCat("Allow launches on ", host, " again.")};
@@ -217,7 +292,20 @@ class WayBack {
 
 NextStep StepBack(const Migration& migration, const Commands& commands,
                   const StepOptions& options) {
-  return WayBack(migration, commands, options).Next();
+  return WayBack(migration, commands, options, MovingApps(migration, options))
+      .Next();
+}
+
+NextStep StepBackWithoutQuorate(const Migration& migration,
+                                const Commands& commands,
+                                const StepOptions& options) {
+  std::vector<std::string> apps;
+  for (const auto& [id, app] : migration.file.apps) {
+    if (migration.old.apps.contains(id) && !options.skipped.contains(id))
+      apps.push_back(id);
+  }
+  return WayBack(migration, commands, options, std::move(apps))
+      .NextWithoutQuorate();
 }
 
 }  // namespace quorate::migration

@@ -4,6 +4,7 @@ who carries out what `mesos migrate status` prints."""
 import datetime
 import os
 import pathlib
+import re
 import shlex
 import signal
 import subprocess
@@ -197,21 +198,20 @@ class MigrationTest(unittest.TestCase):
         return report
 
     def _carry_out(self, command: str, host_name: str) -> None:
-        """Stands in for systemd, apt and /etc, and runs the rest as it is."""
-        words = shlex.split(command)
-        if words[0] in ("mesos", "curl", "sleep"):
+        """Stands in for systemd and /etc, which host_test.py has for real."""
+        if not host_name or "curl" in command:
             self.shell(command)
             return
         host = self.hosts[host_name]
-        if words[0] == "echo":
-            self.assertEqual(words[-1], "/etc/mesos-agent/master")
-            host.master = words[1]
-        elif words[:2] == ["systemctl", "enable"]:
-            host.launch(self.new.bin, {"mesos-slave": self.old.layout.url,
-                                       "mesos-agent": host.master}[words[-1]])
-        elif words[:2] == ["systemctl", "kill"]:
-            host.signal(signal.SIGUSR1)
-        elif words[:2] == ["systemctl", "disable"]:
+        if call := re.search("(mesos migrate .*?)(; fi)?$", command):
+            self.shell(call[1])
+        elif command.startswith("echo"):
+            host.master = shlex.split(command)[1]
+        elif command == "systemctl enable --now mesos-agent":
+            host.launch(self.new.bin, host.master)
+        elif command == "systemctl start mesos-slave":
+            host.launch(self.new.bin, self.old.layout.url)
+        elif "systemctl disable" in command:
+            if "USR1" in command:
+                host.signal(signal.SIGUSR1)
             await_true("the agent has ended", lambda: not host.running())
-        else:
-            self.assertEqual(words[0], "apt-get")

@@ -238,9 +238,8 @@ void MigrateReturnAgent(Session& session) {
   const absl::Status status = migration::ReturnAgent(disk, step, report);
   FinishStep(
       session, status, step.dry_run, std::move(report),
-      {"next: apt-get remove quorate && apt-get install --reinstall mesos",
-       "next: post /machine/up to the old master, start the old agent with "
-       "its old flags, and raise the old counts"});
+      {"next: the remaining commands of 'mesos migrate status --back', which "
+       "reinstall and start Mesos"});
 }
 
 }  // namespace quorate::prod

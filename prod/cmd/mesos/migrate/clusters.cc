@@ -146,13 +146,12 @@ void FailWithHint(Session& session, const absl::Status& error) {
   session.Fail(session.WithMasterHint(escaped).message());
 }
 
-migration::Export ReadThisCluster(Session& session) {
-  absl::StatusOr<migration::Export> cluster =
-      ReadCluster(session, {.transport = TransportOf(session),
-                            .cluster = AddressOfThisCluster(session),
-                            .agent_flags = false});
-  if (!cluster.ok()) FailWithHint(session, cluster.status());
-  return *std::move(cluster);
+absl::StatusOr<migration::Export> ReadThisCluster(Session& session) {
+  if (const auto masters = session.MasterEndpoints(); !masters.ok())
+    return masters.status();
+  return ReadCluster(session, {.transport = TransportOf(session),
+                               .cluster = AddressOfThisCluster(session),
+                               .agent_flags = false});
 }
 
 OldCluster::OldCluster(Session& session) : session_(session) {

@@ -31,8 +31,8 @@ absl::StatusOr<migration::Export> ReadCluster(
 // For an error in reaching this cluster. Adds the flags that may remedy it.
 [[noreturn]] void FailWithHint(Session& session, const absl::Status& error);
 
-// Reads no flags of agents.
-migration::Export ReadThisCluster(Session& session);
+// Reads no flags of agents, and leaves an error to the caller.
+absl::StatusOr<migration::Export> ReadThisCluster(Session& session);
 
 // The cluster that an export came from.
 class OldCluster {

@@ -11,6 +11,7 @@
 #include "prod/cmd/mesos/migrate/check_command.h"
 #include "prod/cmd/mesos/migrate/import_command.h"
 #include "prod/cmd/mesos/migrate/move_commands.h"
+#include "prod/cmd/mesos/migrate/settings_command.h"
 
 namespace quorate::prod {
 namespace {
@@ -27,6 +28,7 @@ const std::vector<MigrationStep> kSteps = {
     {"check", "lists the blockers and warnings of an export", MigrateCheck},
     {"import", "creates its definitions here, and launches nothing", MigrateImport},
     {"status", "shows what has moved, and prints the next commands", MigrateStatus},
+    {"check-settings", "finds the settings that this host's agent would lose", MigrateCheckSettings},
     {"adopt-agent", "takes over this host's agent with its volumes", MigrateAdoptAgent},
     {"adopt-instances", "gives Marathon an agent's resident instances", MigrateAdoptInstances},
     {"return-agent", "gives this host's agent back to the old cluster", MigrateReturnAgent},

@@ -14,6 +14,7 @@
 #include "core/migration/jobs/job_switch.h"
 #include "core/migration/progress/report.h"
 #include "core/text/text.h"
+#include "io/status_macros.h"
 #include "prod/cmd/mesos/migrate/clusters.h"
 
 namespace quorate::prod {
@@ -30,7 +31,7 @@ and prints the commands of the next step. It changes nothing. Run them in bash,
 and ask again. curl takes the passwords of the servers from ~/.netrc.
 
   --agent=HOST      moves only this agent
-  --back            prints the steps of the way back
+  --back            prints the steps of the way back, also if Quorate is down
   --skip=APP        leaves the count of an app to you; may be repeated
   --from-master=URLS, --from-marathon=URLS, --from-chronos=URLS
                     the old cluster, if it is not where FILE says
@@ -90,13 +91,13 @@ migration::CommandLine CommandLineOf(const Session& session,
 }
 
 // A step that is derived from a part of a cluster could stop the wrong tasks.
-void RequireComplete(Session& session, const migration::Export& file,
-                     const migration::Export& cluster, const char* side) {
+absl::Status CheckComplete(const migration::Export& file,
+                           const migration::Export& cluster, const char* side) {
   for (const auto& omission :
        client::AllAs<migration::Omission>(cluster.omissions)) {
     const absl::string_view object = omission.object;
     if (!omission.flags_of.empty()) continue;
-    session.Fail(
+    return absl::UnavailableError(
         text::Escaped(absl::StrCat("cannot read ", object, " in the ", side,
                                    " cluster: ", omission.error)));
   }
@@ -106,15 +107,31 @@ void RequireComplete(Session& session, const migration::Export& file,
         std::pair("Chronos",
                   !file.jobs.empty() && cluster.chronos.is_null())}) {
     if (!is_missing) continue;
-    session.Fail(absl::StrCat("the ", side, " cluster has no ", name,
-                              "; start it, or name it with its flag"));
+    return absl::UnavailableError(
+        absl::StrCat("the ", side, " cluster has no ", name,
+                     "; start it, or name it with its flag"));
   }
-  if (!cluster.recovered_agents.empty()) {
+  if (cluster.recovered_agents.empty()) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat(
+      "the ", side,
+      " cluster has had a failover, and still waits for agents; try again "
+      "later"));
+}
+
+absl::StatusOr<migration::Export> ReadNewCluster(Session& session,
+                                                 const migration::Export& file,
+                                                 const migration::Export& old) {
+  ASSIGN_OR_RETURN(migration::Export current, ReadThisCluster(session));
+  if (client::As<client::MasterState>(current.cluster).id ==
+          client::As<client::MasterState>(old.cluster).id ||
+      (!old.marathon.is_null() &&
+       client::As<migration::Source>(current.marathon).framework_id ==
+           client::As<migration::Source>(old.marathon).framework_id)) {
     session.Fail(
-        absl::StrCat("the ", side,
-                     " cluster has had a failover, and still waits for "
-                     "agents; try again later"));
+        "--master and --marathon must name the new cluster, not the old one");
   }
+  RETURN_IF_ERROR(CheckComplete(file, current, "new"));
+  return current;
 }
 
 }  // namespace
@@ -131,20 +148,19 @@ void MigrateStatus(Session& session) {
   const migration::Export file = LoadExport(session, path);
   old_cluster.Open(file);
   const migration::Export old = old_cluster.Read();
-  RequireComplete(session, file, old, "old");
-  const migration::Export current = ReadThisCluster(session);
-  RequireComplete(session, file, current, "new");
-  if (client::As<client::MasterState>(current.cluster).id ==
-          client::As<client::MasterState>(old.cluster).id ||
-      (!old.marathon.is_null() &&
-       client::As<migration::Source>(current.marathon).framework_id ==
-           client::As<migration::Source>(old.marathon).framework_id)) {
-    session.Fail(
-        "--master and --marathon must name the new cluster, not the old one");
-  }
+  if (const absl::Status whole = CheckComplete(file, old, "old"); !whole.ok())
+    session.Fail(whole.message());
+  absl::StatusOr<migration::Export> current =
+      ReadNewCluster(session, file, old);
+  const absl::Status read = current.status();
+  // Quorate's failure is a likely reason to go back, and a wrong login is not.
+  if (!read.ok() && (!back || absl::IsUnauthenticated(read) ||
+                     absl::IsPermissionDenied(read)))
+    FailWithHint(session, read);
+  if (!read.ok()) current = migration::Export();
   const migration::Migration clusters{migration::ClusterIndex(file),
                                       migration::ClusterIndex(old),
-                                      migration::ClusterIndex(current)};
+                                      migration::ClusterIndex(*current)};
   if (options.host && !clusters.file.agents.contains(*options.host) &&
       !clusters.old.agents.contains(*options.host)) {
     session.Fail(absl::StrCat("--agent: no old agent has the host name '",
@@ -159,9 +175,12 @@ void MigrateStatus(Session& session) {
     options.skipped.insert(id);
   }
   const migration::Commands commands(clusters, CommandLineOf(session, path));
+  const auto next = back ? migration::StepBack : migration::StepForward;
   const json::Value report =
-      ProgressReport(clusters, back ? StepBack(clusters, commands, options)
-                                    : StepForward(clusters, commands, options));
+      read.ok() ? ProgressReport(clusters, next(clusters, commands, options))
+                : ReportWithoutQuorate(
+                      std::string(read.message()),
+                      StepBackWithoutQuorate(clusters, commands, options));
   session.Show(report, migration::ProgressLines(report));
 }
 

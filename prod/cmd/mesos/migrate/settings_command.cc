@@ -1,0 +1,102 @@
+#include "prod/cmd/mesos/migrate/settings_command.h"
+
+#include <algorithm>
+#include <fstream>
+#include <iostream>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "core/migration/agent/lost_settings.h"
+#include "core/migration/progress/commands.h"
+#include "core/text/text.h"
+#include "prod/disk/disk.h"
+#include "prod/options/mesos_flags.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr char kCheckSettingsUsage[] =
+    R"(usage: mesos migrate check-settings PID
+example: env -0 | sudo mesos migrate check-settings 812
+
+Compares the flags and variables of the running Mesos agent PID with those that
+Quorate's agent would get: the files in /etc/mesos-slave and /etc/mesos-agent,
+and the variables on standard input, as 'env -0' prints them. If a setting would
+be lost, it prints the command that keeps it, and exits with 3.
+)";
+
+std::vector<std::string> ReadWords(std::istream& input) {
+  std::vector<std::string> words;
+  for (std::string word; std::getline(input, word, '\0');)
+    words.push_back(word);
+  return words;
+}
+
+std::vector<std::string> ReadOfProcess(Session& session, const std::string& pid,
+                                       const char* name) {
+  std::ifstream file(absl::StrCat("/proc/", pid, "/", name));
+  std::vector<std::string> words = ReadWords(file);
+  if (!words.empty()) return words;
+  session.Fail(absl::StrCat("cannot read the process '", text::Escaped(pid),
+                            "'; start the old agent, and run this as root"));
+}
+
+migration::AgentSettings ReadNextSettings(Session& session) {
+  migration::AgentSettings next{.variables = ReadWords(std::cin)};
+  PosixDisk disk;
+  for (const char* directory : {"/etc/mesos-slave", "/etc/mesos-agent"}) {
+    const auto names = disk.List(directory);
+    if (absl::IsNotFound(names.status())) continue;
+    for (const std::string& name : session.Check(names))
+      next.files.insert(name);
+  }
+  return next;
+}
+
+}  // namespace
+
+void MigrateCheckSettings(Session& session) {
+  const std::string pid = session.Parse({kCheckSettingsUsage, 2, 2})[1];
+  const migration::AgentSettings old{
+      .arguments = ReadOfProcess(session, pid, "cmdline"),
+      .variables = ReadOfProcess(session, pid, "environ")};
+  const auto implemented =
+      options::ImplementedMesosFlags(options::MesosProgram::kAgent);
+  const migration::LostSettings lost = FindLostSettings(
+      old, ReadNextSettings(session), [&](const std::string& flag) {
+        return std::ranges::count(implemented, flag) > 0;
+      });
+  // Mesos refuses a flag that its wrapper passes twice, so the file goes into
+  // the directory which that wrapper does not read.
+  const char* directory = old.arguments.front().ends_with("mesos-agent")
+                              ? "/etc/mesos-slave/"
+                              : "/etc/mesos-agent/";
+  std::vector<std::string> commands;
+  for (const auto& [name, value] : lost.flags) {
+    commands.push_back(absl::StrCat("printf %s ", migration::ShellWord(value),
+                                    " | install -D -m 600 /dev/stdin ",
+                                    directory, name));
+  }
+  for (const auto& [name, value] : lost.variables) {
+    const std::string line = absl::StrCat(
+        name, "=\"",
+        absl::StrReplaceAll(value, {{"\\", "\\\\"}, {"\"", "\\\""}}), "\"");
+    commands.push_back(absl::StrCat("printf '%s\\n' ",
+                                    migration::ShellWord(line),
+                                    " >> /etc/default/mesos-slave"));
+  }
+  const json::Value answer(json::Value::Object{
+      {"commands",
+       json::Value(json::Value::Array(commands.begin(), commands.end()))}});
+  if (commands.empty())
+    return session.Show(answer, {"no setting of the old agent is lost"});
+  commands.insert(commands.begin(),
+                  "# Quorate's agent would lose settings of the old one. Keep "
+                  "them with these commands, and check again:");
+  session.Show(answer, commands);
+  session.Exit(Session::kFailed);
+}
+
+}  // namespace quorate::prod
