@@ -9,7 +9,7 @@ import unittest
 from prod.e2e.harness.client import Client
 from prod.e2e.harness.harness import (
     HOST, RUNFILES, await_true, free_base_port, new_folder)
-from prod.e2e.marathon.fixture import ERROR, MarathonTest, sleeper
+from prod.e2e.marathon.fixture import ERROR, FAILED, MarathonTest, sleeper
 from prod.local import cluster as local
 
 
@@ -80,7 +80,7 @@ class EarlierScriptsTest(MarathonTest):
         self.mesos("volume", "delete", "/db/pr1")
         self.await_rows("pr2", "x")
 
-    def test_an_app_that_binds_its_own_port_is_renamed(self):
+    def test_an_app_that_binds_its_own_port_is_deleted_before_a_rename(self):
         serve = (f"exec {sys.executable} -m http.server --bind {HOST} "
                  f"{free_base_port(1)}")
 
@@ -89,6 +89,11 @@ class EarlierScriptsTest(MarathonTest):
                 sleeper(name, cmd=serve, mem=64, portDefinitions=[])]}
 
         self.deploy_file(group("a"))
+        tasks = self.task_ids("o/a")
+        self.assertIn("/o/a runs on that host, and may hold port", self.mesos(
+            "deploy -", stdin=group("b"), status=FAILED))
+        self.assertEqual(self.task_ids("o/a"), tasks)
+        self.mesos("delete /o/a")
         self.mesos("deploy -", stdin=group("b"))
         self.assertEqual([app["id"] for app in self.get("/v2/apps")["apps"]],
                          ["/o/b"])

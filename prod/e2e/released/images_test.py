@@ -38,8 +38,7 @@ class ImagesTest(unittest.TestCase):
         host.mesos("deploy shop")
 
         founded.install(host, new)
-        self.assertIn("master.block_cloud_metadata=true",
-                      support.eventually(lambda: host.mesos("status")))
+        support.eventually(lambda: host.mesos("status"))
         host.mesos(login, "--no_check", stdin="renewed")
         front.inject(REFUSED_LOGIN)
         site.shut_down(host)

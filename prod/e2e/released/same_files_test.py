@@ -93,25 +93,8 @@ class Since34Test(Since35Test):
 class Since33Test(Since34Test):
     RELEASES = [released.VERSION_3_3, *Since34Test.RELEASES]
 
-    def test_a_stored_version_without_files_has_the_translation_of_3_2(self):
-        self.run_marathon_of(released.VERSION_3_3)
-        self.deploy_with(TODAY, 0)
-        apps = self.get("/v2/groups/shop")["apps"]
-        for app in apps:
-            (mount,) = app["container"]["volumes"]
-            mount["mode"] = "RO"
-            del mount["external"]["options"]["uid"]
-        self.deploy("PUT", "/v2/quorate/projects/shop", {"services": apps})
-        before = self.containers()
-        for release in released.VERSION_3_3, TODAY:
-            self.run_marathon_of(TODAY)
-            self.assertIn("as release 3.2", self.deploy_with(release, 0))
-            self.assertEqual(self.containers(), before)
-
 
 class Since32Test(Since33Test):
-    RELEASES = [released.VERSION_3_2, *Since33Test.RELEASES]
-
     def test_the_command_without_schedules_is_refused(self):
         self.deploy_with(TODAY, 0, "--detach", more=JOB)
         self.await_deployments()

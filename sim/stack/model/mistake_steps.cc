@@ -53,7 +53,7 @@ constexpr Trial kTrials[] = {
      "ports: [{target: 80, published: 443, mode: host}]"},
     {Trial::kAccepted, "warning",
      "deploy: {placement: {constraints: [node.labels.tier == none]}}"},
-    {Trial::kAccepted, "exposure", "ports: ['123:123/udp']"},
+    {Trial::kAccepted, "extra", "ports: ['123:123/udp']"},
     {Trial::kAccepted, "extra", "network_mode: host"},
     {Trial::kAccepted, "extra", "ports: ['127.0.0.1:91:80']",
      "ports: ['91:80/udp']"},
