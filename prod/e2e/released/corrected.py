@@ -69,11 +69,19 @@ _OF_3_4 = {
         "A restored cluster's first backup removed those of its original, "
         "which might still run.",
 }
+_OF_3_5 = {
+    "prod.e2e.marathon_haproxy.acme_test.AcmeTest."
+    "test_one_certificate_reaches_all_balancers_and_lasts":
+        "A site that redirects to HTTPS was at first served in plain HTTP.",
+    "prod.e2e.marathon_haproxy.protocols_test.ProtocolsTest."
+    "test_an_upgraded_balancer_passes_headers_until_it_has_the_flag":
+        "A load balancer from 3.1 believed any client's forwarding headers.",
+}
 WRONG_RESULTS = {"3.1": _OF_3_1 | _OF_BOTH,
                  "3.2": _OF_3_2 | _OF_BOTH | _SINCE_3_2,
                  "3.3": _OF_3_3 | _SINCE_3_2,
                  "3.4": _OF_3_4,
-                 "3.5": {}}
+                 "3.5": _OF_3_5}
 
 # These compare the programs with the release's own reference pages, so every
 # new flag, metric or route fails them. //third_party:released_sources_test
