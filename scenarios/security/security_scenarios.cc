@@ -1,6 +1,7 @@
 // Frameworks, agents and executors in a cluster that authenticates all of them,
 // while secrets and ACLs change. scenarios/links has the rogue peers.
 
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -9,11 +10,13 @@
 #include "absl/strings/str_cat.h"
 #include "core/auth/config.h"
 #include "core/auth/secret.h"
+#include "io/isolation.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "scenarios/support/file_editor.h"
 #include "scenarios/support/http_probe.h"
 #include "sim/cluster.h"
+#include "sim/containers/containers.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -61,6 +64,12 @@ class SecuredCluster {
   void SetAcls(std::string text) {
     master_.acls = auth::Source{std::move(text), "/acls"};
     UpdateMasters(*master_.acls);
+  }
+  // Restarts the masters.
+  void SetRights(std::string text) {
+    master_.rights = auth::Source{std::move(text), "/rights"};
+    UpdateMasters(*master_.rights);
+    for (sim::Node* master : cluster_.masters()) Restart(*master);
   }
   void SetAgentSecret(const std::string& secret) {
     agent_.credential = auth::Source{"agent " + secret, "/credential"};
@@ -210,6 +219,44 @@ SCENARIO(Security, ARemovedPrincipalLosesItsSubscription) {
   EXPECT_NOW(!c->framework().subscribed());
   c.SetCredentials(kOldSecrets);
   c->AwaitService();
+}
+
+// The agents have no flag for this. A task outside the team keeps its setuid
+// programs.
+SCENARIO(Security, ATeamWithAnAccountGainsNoPrivileges) {
+  std::map<std::string, bool> forbids;  // By command.
+  SecuredCluster c(world);
+  c.SetRights(R"({"administer": ["framework"],
+                  "teams": {"shop": {"groups": ["/shop"], "users": ["s"]}}})");
+  for (AgentNode* agent : c->agents()) {
+    auto& hook = agent->containers().on_command;
+    hook = [&forbids, checker = hook](const io::ContainerSpec& spec) {
+      if (checker) checker(spec);
+      forbids[spec.arguments.back()] =
+          spec.isolation != nullptr && spec.isolation->no_new_privileges;
+    };
+  }
+  c->AwaitService();
+  c->framework().Launch("shop_web.instance-1._app.1", "sleep 11");
+  c->framework().Launch("other.instance-2._app.1", "sleep 12");
+  EXPECT_SOON(forbids.contains("sleep 11") && forbids.contains("sleep 12"),
+              60s);
+  EXPECT_NOW(forbids["sleep 11"]);
+  EXPECT_NOW(!forbids["sleep 12"]);
+}
+
+// The agents' tasks outlast a removal that is undone in time.
+SCENARIO(Security, AnAgentOfARemovedPrincipalLosesItsLink) {
+  SecuredCluster c(world);
+  c->AwaitService();
+  c->framework().Launch("t", "sleep 100000");
+  c->AwaitTask("t", "TASK_RUNNING", 60s);
+  c.SetCredentials("framework f1");
+  for (AgentNode* agent : c->agents())
+    EXPECT_SOON(!agent->role() || !agent->role()->registered(), 25s);
+  c.SetCredentials(kOldSecrets);
+  c->AwaitService();
+  EXPECT_NOW(Undisturbed(c->framework().States("t")));
 }
 
 // A damaged file neither opens the cluster nor locks a principal out.

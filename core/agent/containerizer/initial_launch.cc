@@ -1,11 +1,13 @@
 #include "core/agent/containerizer/initial_launch.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/strip.h"
 #include "core/agent/containerizer/limits.h"
 #include "core/agent/containerizer/privileges.h"
 #include "core/auth/token.h"
+#include "core/launch_spec/confinement.h"
 #include "core/v0/agent_id.h"
 #include "io/guarded_path.h"
 
@@ -132,7 +134,12 @@ io::Isolation IsolationOf(const ContainerConfig& config, const Launch* parent,
   isolation.keep_exit = config.kind == ContainerConfig::Kind::kTask;
   isolation.shm_bytes = uint64_t{info.shm_size()} << 20;
   isolation.hostname = config.container.hostname();
-  isolation.no_new_privileges = options.no_new_privileges;
+  isolation.no_new_privileges =
+      options.no_new_privileges ||
+      std::ranges::any_of(
+          config.command.environment().variables(), [](const auto& each) {
+            return each.name() == launch_spec::kNoNewPrivilegesVariable;
+          });
   // Both were checked at launch. They fail only for a recovered container
   // after the operator has changed the flags; processes that later enter it
   // then get no capability.

@@ -26,6 +26,13 @@ void CloseMetadata(mesos::v1::ContainerInfo& container) {
   }
 }
 
+void AddMark(const char* name, mesos::v1::TaskInfo& task) {
+  auto& variable =
+      *task.mutable_command()->mutable_environment()->add_variables();
+  variable.set_name(name);
+  variable.set_value("1");
+}
+
 }  // namespace
 
 std::optional<mesos::v1::TaskInfo> MarkedIfConfined(
@@ -33,25 +40,25 @@ std::optional<mesos::v1::TaskInfo> MarkedIfConfined(
   if (context.accounts == nullptr || context.accounts->rules() == nullptr)
     return std::nullopt;
   const std::string owner = auth::OwnerOfTask(task.task_id().value());
-  bool confines = false, closes_metadata = false;
+  bool confines = false, uses_accounts = false, closes_metadata = false;
   for (const rights::Team& team : context.accounts->rules()->teams) {
     if (!team.Owns(owner) ||
         team.bounds.entries(rights::Resource::kUser).contains("root"))
       continue;
-    confines |= team.bounds.Has(rights::Privilege::kContainers);
+    (team.bounds.Has(rights::Privilege::kContainers) ? confines
+                                                     : uses_accounts) = true;
     closes_metadata |= !team.bounds.Has(rights::Privilege::kCloudMetadata);
   }
   closes_metadata &= context.options.network.blocks_metadata;
-  if (!confines && !closes_metadata) return std::nullopt;
+  if (!confines && !uses_accounts && !closes_metadata) return std::nullopt;
   mesos::v1::TaskInfo marked = task;
   const mesos::v1::ContainerInfo& container = task.container();
   if (confines && task.has_command() &&
       (container.has_docker() || container.mesos().has_image())) {
-    auto& variable =
-        *marked.mutable_command()->mutable_environment()->add_variables();
-    variable.set_name(launch_spec::kConfinedVariable);
-    variable.set_value("1");
+    AddMark(launch_spec::kConfinedVariable, marked);
   }
+  if (uses_accounts && task.has_command())
+    AddMark(launch_spec::kNoNewPrivilegesVariable, marked);
   if (closes_metadata && task.has_container())
     CloseMetadata(*marked.mutable_container());
   if (closes_metadata && task.executor().has_container() &&

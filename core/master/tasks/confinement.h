@@ -10,7 +10,8 @@
 namespace quorate::master {
 
 // Returns the task with launch_spec::kConfinedVariable, if it has an image and
-// its team has the privilege `containers` instead of the user root. With
+// its team has the privilege `containers` instead of the user root, and with
+// launch_spec::kNoNewPrivilegesVariable if its team has neither. With
 // --block_cloud_metadata, also adds overlay::kNoMetadataLabel to its networks,
 // or its pod's, unless the team has that user or the privilege
 // `cloud_metadata`.
