@@ -55,6 +55,15 @@ absl::StatusOr<json::Value> ParseAnswer(
         "refuses the request: ",
         Printable(absl::StripAsciiWhitespace(response->body).substr(0, 300))));
   }
+  auto quorum = json::Parse(response->body);
+  // A master without logins refuses public addresses in this form.
+  if (quorum.ok() && (*quorum)["message"].is_string() &&
+      (response->status == 403 || response->status == 503)) {
+    const std::string text = absl::StrCat(
+        "refuses the request: ", Printable((*quorum)["message"].AsString()));
+    return response->status == 503 ? absl::UnavailableError(text)
+                                   : absl::FailedPreconditionError(text);
+  }
   if (response->status != 200 && response->status != 503) {
     return NotAMaster(absl::StrCat(kPath, " gives ", response->status));
   }
@@ -62,7 +71,6 @@ absl::StatusOr<json::Value> ParseAnswer(
       RefusesWith(*response, client::kTokensUnavailableCode,
                   "cannot check tokens"))
     return absl::UnavailableError("cannot check the login without a leader");
-  auto quorum = json::Parse(response->body);
   client::Quorum decoded;
   const std::string problem =
       quorum.ok() ? client::ReadInto(*quorum, decoded) : "";
@@ -211,10 +219,15 @@ absl::Status NoLeader(const std::vector<StatusReport>& reports) {
       std::ranges::any_of(reports, [](const StatusReport& report) {
         return client::IsDenied(report.status);
       });
+  const bool needs_login =
+      std::ranges::any_of(reports, [](const StatusReport& report) {
+        return client::HttpStatusOf(report.status) == 401;
+      });
   text.replace(0, text.find('\n'),
-               refused
+               needs_login
                    ? "the masters need a login that is in their --credentials"
-                   : "no master answers");
+               : refused ? "the masters refuse this client"
+                         : "no master answers");
   if (!refused) return absl::UnavailableError(text);
   return client::WithCause(absl::UnauthenticatedError(text),
                            http::Response{.status = 401});

@@ -47,7 +47,10 @@ constexpr size_t kMaxEventBytes = 1 << 20;
 absl::Status StatusOf(const http::Response& response, bool is_old_cluster) {
   if (response.status == 200) return absl::OkStatus();
   absl::string_view remedy;
-  if (response.status == 401 || response.status == 403) {
+  if (response.status == 403 && !is_old_cluster) {
+    remedy =
+        "; check --marathon_credentials, or the masters' --trusted_networks";
+  } else if (response.status == 401 || response.status == 403) {
     remedy = is_old_cluster ? "; check --old_marathon_credentials"
                             : "; check --marathon_credentials";
   } else if (is_old_cluster && response.status / 100 == 3) {

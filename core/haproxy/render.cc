@@ -18,6 +18,7 @@
 #include "core/haproxy/http_rules.h"
 #include "core/haproxy/syntax.h"
 #include "core/haproxy/templates.h"
+#include "core/overlay/public_address.h"
 
 namespace quorate::haproxy {
 namespace {
@@ -139,6 +140,18 @@ void RenderStats(const Config& config, const Settings& settings,
   Line(text, "bind ", settings.stats_address, ":", port);
   Line(text, "mode http");
   Line(text, "monitor-uri /_haproxy_health_check");
+  // The health check above comes first, and stays open to any load balancer.
+  if (!settings.stats_address.starts_with("127.")) {
+    Line(text, "acl trusted src_is_local");
+    for (const char* range : overlay::kPrivateRanges)
+      Line(text, "acl trusted src ", range);
+    for (const std::string& network : settings.trusted_networks)
+      Line(text, "acl trusted src ", network);
+    Line(text,
+         "http-request deny content-type text/plain lf-string \"%[src] is a "
+         "public address, and this port needs no login; to admit it, start "
+         "marathon-haproxy with --trusted_networks=%[src]\" unless trusted");
+  }
   Line(text, "stats enable");
   Line(text, ".if feature(PROMEX)");
   Line(text,

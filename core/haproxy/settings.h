@@ -47,6 +47,8 @@ struct Settings {
   bool hands_over = false;
   // If set, the statistics move here while an app has `stats_port`.
   uint16_t spare_stats_port = 0;
+  // The public networks that may read the statistics.
+  std::vector<std::string> trusted_networks = {};
 
   bool serves_https() const {
     return https_port != 0 &&

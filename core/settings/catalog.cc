@@ -28,10 +28,10 @@ constexpr std::pair<const char*, const char*> kFlagsByProgram[] = {
      "cluster_name disable_after_failures failure_retry http_allowed_origins "
      "job_history_limit mesos_task_cpu mesos_task_disk mesos_task_mem "
      "task_epsilon"},
-    {"dns", "allow forwarders metrics_address port ttl"},
+    {"dns", "allow forwarders metrics_address port trusted_networks ttl"},
     {"haproxy",
      "allow_template_labels edge_proxies ipv6 metrics_address request_log "
-     "stats_address trusted_proxies"},
+     "stats_address trusted_networks trusted_proxies"},
     {"marathon",
      "build_cpus build_mem "
      "default_network_name draining_seconds enable_features "

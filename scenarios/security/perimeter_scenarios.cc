@@ -131,6 +131,7 @@ class PublicCluster {
 SCENARIO(Perimeter, AStrangerIsRefusedEverywhere) {
   PublicCluster c(world, {"198.51.100.0/24"});
   EXPECT_SOON(c.IsRegistered(), 2min);
+  world.RunFor(10s);  // The standbys learn of the leader.
   std::vector<io::Endpoint> servers = {c.agent().address()};
   for (const auto& master : c.masters()) servers.push_back(master->address());
   for (const io::Endpoint& server : servers) {
@@ -189,6 +190,20 @@ SCENARIO(Perimeter, ARegisteredAgentStaysWhenTheClusterCloses) {
   c.agent().Restart();
   EXPECT_SOON(c.IsRegistered(), 2min);
   EXPECT_NOW(c.agent().id() == id);
+}
+
+// A master that has just started has not read its registry, and so cannot tell
+// a stranger from a host of the cluster. It asks both to try again.
+SCENARIO(Perimeter, AMasterWithoutALeaderForbidsNobodyForGood) {
+  PublicCluster c(world, {});
+  sim::MasterNode& master = c.AwaitLeader();
+  for (const auto& each : c.masters()) each->PowerOff();
+  master.Restart();
+  world.RunFor(10s);
+  EXPECT_NOW(c.Get(c.stranger(), master.address()).status == 503);
+
+  for (const auto& each : c.masters()) each->Restart();
+  EXPECT_NOW(c.Get(c.stranger(), c.AwaitLeader().address()).status == 403);
 }
 
 // An agent admits what the masters trust. Without masters it keeps their last

@@ -43,9 +43,10 @@ class LeaderHosts final : public OwnHosts {
               const election::MasterLocation& master)
       : environment_(environment), security_(security), master_(master) {}
 
-  std::optional<std::vector<std::string>> Networks() override {
-    return networks_;
+  std::vector<std::string> Networks() override {
+    return networks_.value_or(std::vector<std::string>());
   }
+  bool IsComplete() override { return networks_.has_value(); }
   bool Refresh(const std::function<void()>& done) override;
 
  private:

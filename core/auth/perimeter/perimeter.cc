@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/flags/text.h"
+#include "core/json/writer.h"
 #include "core/overlay/addresses.h"
 #include "core/overlay/public_address.h"
 
@@ -109,9 +110,7 @@ bool Perimeter::IsTrusted(const io::Connection& connection) {
 }
 
 bool Perimeter::IsOwnHost(const std::string& ip) {
-  if (hosts_ == nullptr) return false;
-  const auto networks = hosts_->Networks();
-  return networks && NetworksContain(*networks, ip);
+  return hosts_ != nullptr && NetworksContain(hosts_->Networks(), ip);
 }
 
 // An old list admits nobody before it is refreshed, because a removed host's
@@ -184,17 +183,25 @@ std::vector<std::string> Perimeter::RefusedAgents() {
 }
 
 http::Response Perimeter::Refusal(const http::Request& request) {
-  const bool is_in_doubt = hosts_ != nullptr && !hosts_->Networks();
+  const bool is_in_doubt = hosts_ != nullptr && !hosts_->IsComplete();
   const std::string message = absl::StrCat(
-      is_in_doubt ? "no master has said yet which hosts the cluster has; " : "",
+      is_in_doubt ? "the cluster's hosts are unknown until a master leads; "
+                  : "",
       Explain(request.peer.ip));
   const io::Instant now = environment_.clock().Now();
   if (!logged_at_ || now - *logged_at_ >= kLogInterval) {
     logged_at_ = now;
     LOG(WARNING) << "refused a request: " << message;
   }
-  http::Response response =
-      http::Response::Text(is_in_doubt ? 503 : 403, message);
+  // Clients of Marathon and Chronos show an error only in this form.
+  std::string body;
+  json::JsonWriter(&body)
+      .StartObject()
+      .Key("message")
+      .String(message)
+      .EndObject();
+  http::Response response = http::Response::Json(std::move(body));
+  response.status = is_in_doubt ? 503 : 403;
   response.headers.Set("Connection", "close");
   return response;
 }

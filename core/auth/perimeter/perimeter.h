@@ -48,8 +48,10 @@ class OwnHosts {
  public:
   virtual ~OwnHosts() = default;
 
-  // Returns nullopt if they are not known yet.
-  virtual std::optional<std::vector<std::string>> Networks() = 0;
+  virtual std::vector<std::string> Networks() = 0;
+  // While this is false, as after a start, a request from any other address
+  // gets status 503, so that a host of the cluster tries again.
+  virtual bool IsComplete() = 0;
   // Whether the peer is a member of the cluster, whatever its address.
   virtual bool IsMember(const wire::Handshake& /*peer*/) { return false; }
   // Returns false if Networks is current. Otherwise the `done` of the latest

@@ -11,7 +11,7 @@
 
 namespace quorate::master {
 
-std::optional<std::vector<std::string>> ClusterHosts::Networks() {
+std::vector<std::string> ClusterHosts::Networks() {
   std::set<std::string> networks(config_.trusted_networks.begin(),
                                  config_.trusted_networks.end());
   // Takes "IP" and "IP:PORT". A name is not looked up, because whoever owns it
@@ -36,6 +36,13 @@ std::optional<std::vector<std::string>> ClusterHosts::Networks() {
   return std::vector<std::string>(networks.begin(), networks.end());
 }
 
+// The log names its leader only once the registry has caught up with it.
+bool ClusterHosts::IsComplete() {
+  const LeadershipState& state = leadership_.leadership_state();
+  return state.phase == LeadershipState::Phase::kLeading ||
+         !state.log_leader_id.empty();
+}
+
 // An unreachable agent's address may have passed to a stranger, so the agent
 // returns by its id instead. That is random, and no stranger can read it here.
 bool ClusterHosts::IsMember(const wire::Handshake& peer) {
@@ -52,7 +59,7 @@ void ClusterHosts::AddRoute(Dispatch& dispatch) {
       [this](const http::Request&, http::Responder responder) {
         std::string text;
         json::JsonWriter out(&text);
-        json::WriteStrings(*Networks(), out.StartObject().Key("networks"));
+        json::WriteStrings(Networks(), out.StartObject().Key("networks"));
         out.EndObject();
         responder.Send(http::Response::Json(text));
       });

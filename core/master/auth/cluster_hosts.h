@@ -6,7 +6,6 @@
 #ifndef QUORATE_CORE_MASTER_AUTH_CLUSTER_HOSTS_H_
 #define QUORATE_CORE_MASTER_AUTH_CLUSTER_HOSTS_H_
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,7 +36,8 @@ class ClusterHosts final : private auth::OwnHosts {
   void AddProblems(std::vector<problems::Problem>& out);
 
  private:
-  std::optional<std::vector<std::string>> Networks() override;
+  std::vector<std::string> Networks() override;
+  bool IsComplete() override;
   bool IsMember(const wire::Handshake& peer) override;
 
   const MasterOptions& options_;

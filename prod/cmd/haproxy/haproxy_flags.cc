@@ -213,6 +213,7 @@ haproxy::Settings HaproxyFlags::settings() const {
   settings.certificates = Items(certificates_.value_or(""));
   settings.certificate_list = work_dir_ + "/crt-list";
   settings.hands_over = true;
+  settings.trusted_networks = bridge_.trusted_networks();
   if (settings.stats_port == haproxy::Settings().stats_port)
     settings.spare_stats_port = 5090;
   if (settings.request_log == "none") settings.request_log.clear();
