@@ -32,8 +32,9 @@ class Search {
   using Counts = std::function<bool(const std::string& id)>;
 
   // `counts` selects the definitions that add to the length of a chain.
-  Search(Overlay view, Counts counts)
-      : view_(view), counts_(std::move(counts)) {}
+  Search(Overlay view, Counts counts,
+         Transition transition = Transition::kStart)
+      : view_(view), counts_(std::move(counts)), transition_(transition) {}
 
   // The longest chain that starts after `start`. Edges that close a cycle are
   // ignored, and the first such cycle is recorded.
@@ -57,6 +58,7 @@ class Search {
 
   Overlay view_;
   Counts counts_;
+  Transition transition_;
   std::map<Node, int> levels_;
   std::vector<Frame> stack_;
   std::vector<std::string> cycle_;
@@ -90,7 +92,7 @@ std::vector<Node> Search::Successors(const Node& node) const {
 void Search::Enter(const Node& node) {
   levels_[node] = kOnStack;
   stack_.push_back({node, Successors(node)});
-  if (node.kind == Node::Kind::kSpec)
+  if (node.kind == Node::Kind::kSpec && transition_ == Transition::kStart)
     stack_.back().start_only = StartOnlyDependencies(*view_.FindSpec(node.id));
 }
 
@@ -132,14 +134,17 @@ int Search::Level(const Node& start) {
 }  // namespace
 
 std::map<std::string, int> DependencyLevels(const Catalog& catalog,
-                                            const Change& change) {
+                                            const Change& change,
+                                            Transition of_kept) {
   const Change none;
-  Search kept(Overlay(catalog, change),
-              [&](const std::string& id) { return change.specs.contains(id); });
-  Search removed(Overlay(catalog, none), [&](const std::string& id) {
-    const auto it = change.specs.find(id);
-    return it != change.specs.end() && !it->second.after;
-  });
+  const auto is_changed = [&](const std::string& id) {
+    return change.specs.contains(id);
+  };
+  const auto is_removed = [&](const std::string& id) {
+    return is_changed(id) && !change.specs.at(id).after;
+  };
+  Search kept(Overlay(catalog, change), is_changed, of_kept);
+  Search removed(Overlay(catalog, none), is_removed, Transition::kStop);
   std::map<std::string, int> levels;
   for (const auto& [id, entry] : change.specs) {
     const Node node{Node::Kind::kSpec, id};

@@ -17,12 +17,17 @@
 
 namespace quorate::marathon {
 
+// A dependency that need only have started shares the level of its dependant
+// in a start. In a stop it does not, since it must outlive the dependant.
+enum class Transition { kStart, kStop };
+
 // For each id of change.specs, the length of the longest chain of other ids of
 // the change that it depends on, directly or through unchanged definitions.
 // Created and updated definitions are ranked in the new graph, and removed ones
 // among themselves in the old graph. `change` has not been applied yet.
-std::map<std::string, int> DependencyLevels(const Catalog& catalog,
-                                            const Change& change);
+std::map<std::string, int> DependencyLevels(
+    const Catalog& catalog, const Change& change,
+    Transition of_kept = Transition::kStart);
 
 // The definitions among `ids` that wait for `needed` in a deployment, directly
 // or through others.

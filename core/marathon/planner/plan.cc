@@ -77,12 +77,14 @@ std::vector<Step> Plan(const Catalog& catalog, const Change& change,
              return needed.contains(claim);
            });
   };
-  const std::map<std::string, int> levels = DependencyLevels(catalog, change);
+  const bool only_stops = OnlyStopsServices(change);
+  const std::map<std::string, int> levels = DependencyLevels(
+      catalog, change, only_stops ? Transition::kStop : Transition::kStart);
   std::map<int, Step, std::greater<>> first_stops, last_stops;
   Step starts;
   std::map<int, Step> updates;
   // A project stops its dependants first.
-  const int direction = OnlyStopsServices(change) ? -1 : 1;
+  const int direction = only_stops ? -1 : 1;
   for (const auto& [id, entry] : change.specs) {
     const int level = levels.at(id);
     const bool is_pod = (entry.after ? entry.after : entry.before)->pod();
