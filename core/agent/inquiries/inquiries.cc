@@ -308,11 +308,11 @@ void Inquiries::ListWrittenFiles(const std::string& framework_id,
   ++reads_;
   queue_.Run(
       [framework_id, task_id, root = context_.work_dir + kWrittenDirectory,
-       name = launch != nullptr ? WrittenDirectoryOf(launch->config)
-                                : ""](io::Disk& disk) {
-        return name.empty()
+       names = launch != nullptr ? WrittenDirectoriesOf(launch->config)
+                                 : std::vector<std::string>()](io::Disk& disk) {
+        return names.empty()
                    ? FindFilesLeftBy(disk, root, framework_id, task_id)
-                   : FindWrittenFiles(disk, absl::StrCat(root, "/", name));
+                   : FindWrittenFiles(disk, root, names);
       },
       [this, reply](const absl::StatusOr<std::vector<std::string>>& paths) {
         --reads_;

@@ -41,8 +41,7 @@ struct Owner {
   std::vector<mesos::v1::Resource> parent_resources;
   std::string files_dir;
   decltype(Launch::archives) archives;
-  // What its writable files have in common. The directory may be empty.
-  WritableFile writable;
+  FileWriter writer;
 };
 
 // Blocks.
@@ -99,7 +98,7 @@ class MountMaker {
     ASSIGN_OR_RETURN(const auto archive, volumes::DecodeArchive(*text->second));
     if (const auto top = archive.find("");
         top != archive.end() && top->second.type == Type::kFile &&
-        !plan.read_only && !owner_.writable.directory.empty())
+        !plan.read_only && !owner_.writer.replica.empty())
       return ProvideWritable(plan, top->second);
     RETURN_IF_ERROR(disk_.MakeDirectories(owner_.files_dir));
     RETURN_IF_ERROR(volumes_.Protect(owner_.files_dir, ""));
@@ -121,17 +120,14 @@ class MountMaker {
 
   absl::StatusOr<std::string> ProvideWritable(const VolumePlan& plan,
                                               const volumes::FileEntry& entry) {
-    WritableFile file = owner_.writable;
-    file.name = absl::StrCat(archives_++);
-    file.content = entry.data;
-    file.target = plan.target;
-    RETURN_IF_ERROR(disk_.MakeDirectories(file.directory));
-    RETURN_IF_ERROR(volumes_.Protect(file.directory, ""));
+    const std::string directory = owner_.writer.DirectoryFor(plan);
+    RETURN_IF_ERROR(disk_.MakeDirectories(directory));
+    RETURN_IF_ERROR(volumes_.Protect(directory, ""));
     const auto set_access = [&](const std::string& path) {
       return SetAccess(path, plan, entry);
     };
-    return Result(ProvideWritableFile(disk_, file, set_access),
-                  absl::StrCat(file.directory, "/", file.name));
+    return ProvideWritableFile(disk_, owner_.writer,
+                               {plan, entry.data, set_access});
   }
 
   absl::Status SetAccess(const std::string& path, const VolumePlan& plan,
@@ -305,16 +301,10 @@ void VolumeStep::MakeMounts(Launch& launch, Done done) {
               .resources = launch.config.resources,
               .parent_resources = parent.config.resources,
               .files_dir = absl::StrCat(files_dir_, "/", launch.config.id),
-              .archives = std::exchange(launch.archives, {})};
-  if (const std::string name = WrittenDirectoryOf(launch.config);
-      !name.empty()) {
-    written_[launch.config.id] = name;
-    const auto& variables = launch.config.environment;
-    // Such a task has the id of its executor.
-    owner.writable = {.directory = absl::StrCat(written_dir_, "/", name),
-                      .framework_id = variables.at("MESOS_FRAMEWORK_ID"),
-                      .task_id = variables.at("MESOS_EXECUTOR_ID")};
-  }
+              .archives = std::exchange(launch.archives, {}),
+              .writer = FileWriter::Of(launch.config, written_dir_)};
+  if (!owner.writer.replica.empty())
+    written_[launch.config.id] = WrittenDirectoriesOf(launch.config);
   queue_.Run(
       [this, owner, plans = *std::move(plans)](io::Disk& disk) -> Mounts {
         MountMaker maker(disk, *volumes_, owner);
@@ -340,7 +330,8 @@ void VolumeStep::MakeMounts(Launch& launch, Done done) {
 
 void VolumeStep::SweepWritten() {
   std::set<std::string> in_use;
-  for (const auto& [id, name] : written_) in_use.insert(name);
+  for (const auto& [id, names] : written_)
+    in_use.insert(names.begin(), names.end());
   queue_.Run(
       [this, in_use, now = clock_.WallNow()](io::Disk& disk) {
         return SweepWrittenFiles(disk, written_dir_, in_use, now);
@@ -376,8 +367,8 @@ void VolumeStep::Cleanup(const Launch& launch, Done done) {
 
 void VolumeStep::Recover(const std::vector<Launch*>& live, Done done) {
   for (const Launch* launch : live) {
-    if (std::string name = WrittenDirectoryOf(launch->config); !name.empty())
-      written_[launch->config.id] = std::move(name);
+    if (auto names = WrittenDirectoriesOf(launch->config); !names.empty())
+      written_[launch->config.id] = std::move(names);
   }
   SweepWritten();
   queue_.Run(

@@ -45,7 +45,7 @@ class VolumeStep final : public LaunchStep {
   // The deadlines of checks, by container.
   std::map<std::string, io::Timer> deadlines_;
   // The names of the directories in `written_dir_`, by container.
-  std::map<std::string, std::string> written_;
+  std::map<std::string, std::vector<std::string>> written_;
   DiskQueue queue_;
   // A file server that is down must not block the launches that do not need it.
   DiskQueue shared_paths_queue_;

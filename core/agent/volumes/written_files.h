@@ -1,9 +1,10 @@
 // Keeps the uploaded files that a Compose service may change.
 //
-// All containers of one replica and definition on a host mount the same copies,
-// so a change outlasts a restart and a reboot. Each copy has a record beside
-// it, with its first content's digest and its path in the container. Changed
-// copies stay for at least a week after their last container has ended.
+// All containers of one replica on a host mount the same copy of an upload, so
+// a change outlasts a restart, a reboot and an upgrade that keeps the upload.
+// Each copy has a record beside it, with its first content's digest and its
+// path in the container. Changed copies stay for at least a week after their
+// last container has ended.
 //
 // The functions that take a disk block.
 
@@ -16,36 +17,46 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/agent/volumes/volume_plan.h"
 #include "io/disk.h"
 
 namespace quorate::agent {
 
-struct ContainerConfig;
-
-// Below the work directory. It has a directory for each replica and definition.
+// Below the work directory. It has a directory for each copy.
 inline constexpr char kWrittenDirectory[] = "/provisioner/written";
 
-// The name of that directory, or "" for a container whose files end with it.
-std::string WrittenDirectoryOf(const ContainerConfig& config);
+// The names of the directories that the container may use. There are none if
+// its files end with it.
+std::vector<std::string> WrittenDirectoriesOf(const ContainerConfig& config);
 
-struct WritableFile {
-  std::string directory;  // It must exist.
-  std::string name;
-  std::string content;
-  std::string target;  // The path in the container.
+// The container that gets copies.
+struct FileWriter {
+  static FileWriter Of(const ContainerConfig& config, const std::string& root);
+  std::string DirectoryFor(const VolumePlan& upload) const;
+
+  std::string root;
   std::string framework_id;
   std::string task_id;
+  std::string replica;  // Empty if the container's files end with it.
 };
 
-// Hands the copy to the task. If there is none yet, it creates one, and calls
-// `set_access` with its path.
-absl::Status ProvideWritableFile(
-    io::Disk& disk, const WritableFile& file,
-    const std::function<absl::Status(const std::string&)>& set_access);
+struct WritableFile {
+  const VolumePlan& upload;
+  const std::string& content;
+  std::function<absl::Status(const std::string& path)> set_access;
+};
 
-// Returns the container's own paths of the changed copies in `directory`.
+// Hands the copy to the task, and returns its path. If there is none yet, it
+// creates one in the upload's directory, which must exist.
+absl::StatusOr<std::string> ProvideWritableFile(io::Disk& disk,
+                                                const FileWriter& writer,
+                                                const WritableFile& file);
+
+// Returns the container's own paths of the changed copies in the directories
+// `names` of `root`.
 absl::StatusOr<std::vector<std::string>> FindWrittenFiles(
-    io::Disk& disk, const std::string& directory);
+    io::Disk& disk, const std::string& root,
+    const std::vector<std::string>& names);
 
 // The same for the copies in `root` that the task was the last to get.
 absl::StatusOr<std::vector<std::string>> FindFilesLeftBy(

@@ -12,6 +12,8 @@
 #include "core/base/mutation.h"
 #include "core/marathon/admission/checks.h"
 #include "core/marathon/engine/volumes/written_files.h"
+#include "core/marathon/placement/constraints.h"
+#include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
@@ -180,6 +182,59 @@ void CheckBesideLeftOut(Review& review, const RunSpec& old, bool is_orphan) {
                  is_orphan ? "" : ", or deploy both"));
     }
   }
+}
+
+// Why an instance of `spec` would not continue a changed upload, or "".
+std::string CauseOfLostChange(const State& state, const RunSpec& spec,
+                              const std::string& agent_id,
+                              const WritableUploads::value_type& upload) {
+  if (!ContinuesAnyOf(spec, {upload}))
+    return WritableUploadsOf(spec).contains(upload.first)
+               ? "the uploaded file has changed too"
+               : "that is no longer a writable upload";
+  const KnownAgent* home = state.agents.Find(agent_id);
+  return home != nullptr && home->registered &&
+                 !Constraints(spec.constraints).Allow(*home->agent, {})
+             ? "its constraints exclude " + home->agent->name()
+             : "";
+}
+
+// Returns whether the successor continues the change.
+bool CheckWrittenUpload(Review& review, const SpecChange& entry,
+                        const std::string& agent_id,
+                        const WritableUploads::value_type& upload) {
+  const std::string& id = entry.before->id;
+  const std::string& path = upload.first;
+  const std::string cause =
+      entry.after
+          ? CauseOfLostChange(review.state, *entry.after, agent_id, upload)
+          : "it is deleted";
+  if (cause.empty()) return true;
+  const bool is_imported =
+      entry.after &&
+      std::ranges::any_of(VolumesOf(*entry.after), [&](const auto& next) {
+        return IsNamed(next) && next.container_path == path;
+      });
+  const std::string advice = AdviceForWrittenFile(
+      id, path,
+      ObstaclesOfInstances(review.state, *review.state.FindWorkload(id)));
+  if (is_imported) {
+    review.Announce(Consequence::Kind::kData, id,
+                    StrCat("It has changed ", path,
+                           ", and the volume has that change only if you have "
+                           "fetched the file since"));
+  } else if (!entry.after || review.intent.replace_volumes) {
+    review.Announce(Consequence::Kind::kData, id,
+                    StrCat("It loses what it has written to ", path,
+                           ", because ", cause, "; ", advice));
+  } else {
+    review.Object(
+        id, StrCat("It would lose what it has written to ", path, ", because ",
+                   cause, "; ", advice,
+                   review.intent.project ? "; to drop it, add --replace-volumes"
+                                         : ""));
+  }
+  return false;
 }
 
 }  // namespace
@@ -502,27 +557,32 @@ void AnnounceLostFiles(Review& review) {
 
 void AnnounceWrittenFiles(Review& review) {
   for (const auto& [id, entry] : review.change.specs) {
-    // A stop keeps the copies, as does a restart that stops first.
     if (!entry.before ||
-        (entry.after && !ConfigDiffers(*entry.before, *entry.after) &&
-         !(entry.Restarts() &&
-           UpgradePolicyOf(*entry.after).restart_starts_first)))
+        (entry.after && !ConfigDiffers(*entry.before, *entry.after)))
       continue;
     const Workload& workload = *review.state.FindWorkload(id);
-    for (const std::string& path :
-         review.engine.written_files().Poll(workload).live) {
-      // The user is following the advice.
-      if (entry.after &&
-          std::ranges::any_of(VolumesOf(*entry.after), [&](const auto& next) {
-            return IsNamed(next) && next.container_path == path;
-          }))
-        continue;
-      review.Announce(
-          Consequence::Kind::kData, id,
-          StrCat("It loses what it has written to ", path, "; ",
-                 AdviceForWrittenFile(
-                     id, path, ObstaclesOfInstances(review.state, workload))));
+    // One replica stands for all that have changed the same upload.
+    std::set<WritableUploads::value_type> lost;
+    std::string continued;
+    for (const auto& [slot, written] : workload.written_uploads) {
+      for (const auto& upload : written.digests) {
+        if (lost.contains(upload) || !ContinuesAnyOf(*entry.before, {upload}))
+          continue;
+        if (CheckWrittenUpload(review, entry, written.agent_id, upload)) {
+          continued = upload.first;
+        } else {
+          lost.insert(upload);
+        }
+      }
     }
+    if (continued.empty() || !entry.Restarts() ||
+        workload.instances.Live() == 0 || entry.after->instances != 1 ||
+        CapacityOf(*entry.after).minimum_healthy == 0)
+      continue;
+    review.Announce(Consequence::Kind::kOutage, id,
+                    StrCat("It is down until a new instance is ready on the "
+                           "same host, because it has changed ",
+                           continued, ", which that instance continues"));
   }
 }
 
@@ -537,7 +597,8 @@ void AnnounceNewVolumes(Review& review) {
         HasReplicaVolumes(*entry.after))
       continue;
     for (const auto& [source, mount] : NewVolumesOf(review, entry)) {
-      if (StandsForDirectory(source.name) || IsWithin(source.name, id) ||
+      if (StandsForDirectory(source.name) ||
+          source.name.starts_with(id + "/") ||
           !named.insert(source.name).second)
         continue;
       review.Announce(

@@ -21,8 +21,10 @@
 #include "core/marathon/engine/deployments/route_watch.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/engine/operations/evacuations.h"
+#include "core/marathon/engine/recorder.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/path_lookups.h"
+#include "core/marathon/engine/volumes/written_files.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/event_stream.h"
@@ -171,6 +173,15 @@ bool LookupAwaitsAgent(Engine& engine, const std::string& key) {
          engine.path_lookups().AwaitsAgent(key);
 }
 
+// Whether the request may replace or stop the instances of the service or the
+// project in its path.
+bool MayReplaceServices(const http::Request& request, const std::string& path) {
+  return request.method != "GET" &&
+         (path.starts_with("/v2/quorate/projects/") ||
+          path.starts_with("/v2/quorate/rollback/") ||
+          path.starts_with("/v2/apps/"));
+}
+
 }  // namespace
 
 Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
@@ -244,14 +255,21 @@ void Api::Serve(http::Request request, http::Responder responder) {
   if (path.starts_with("/v2/quorate/images/") ||
       path.starts_with("/v2/quorate/host-paths/"))
     return ServeLookup(request, path, std::move(responder));
-  if (request.method != "POST" || !path.starts_with("/v2/quorate/rebalance"))
+  const bool rebalances =
+      request.method == "POST" && path.starts_with("/v2/quorate/rebalance");
+  if (!rebalances && !MayReplaceServices(request, path))
     return Answer(request, path, std::move(responder));
+  const std::string id =
+      FindRoute(request.method, path, engine_.state().catalog).id;
+  auto answer = [this, request = std::move(request), path,
+                 to = std::make_shared<http::Responder>(std::move(responder))] {
+    engine_.recorder().set_actor(request.principal.value_or(""));
+    Answer(request, path, std::move(*to));
+    engine_.recorder().set_actor("");
+  };
   // A rebalancing often follows right after the return of an agent.
-  engine_.RefreshAgents(
-      [this, request = std::move(request), path,
-       to = std::make_shared<http::Responder>(std::move(responder))] {
-        Answer(request, path, std::move(*to));
-      });
+  if (rebalances) return engine_.RefreshAgents(std::move(answer));
+  engine_.written_files().Refresh(id, std::move(answer));
 }
 
 void Api::ServeLookup(const http::Request& request, const std::string& path,

@@ -203,16 +203,15 @@ void AddWrittenFiles(const Call& call, const Workload& workload, Found& out) {
          .grace = kRelaunchGrace});
   }
   if (paths.empty()) return;
-  out.push_back(
-      {.kind = "upload_changed",
-       .subject = "app:" + workload.id,
-       .summary = absl::StrCat(
-           workload.id, " has changed ", absl::StrJoin(paths, ", "),
-           ", and an upgrade or another host would not get that change"),
-       .remedy =
-           AdviceForWrittenFile(workload.id, *paths.begin(),
-                                ObstaclesOfInstances(call.state(), workload)),
-       .owner = workload.id});
+  out.push_back({.kind = "upload_changed",
+                 .subject = "app:" + workload.id,
+                 .summary = absl::StrCat(
+                     workload.id, " has changed ", absl::StrJoin(paths, ", "),
+                     ", and neither backups nor other hosts get that change"),
+                 .remedy = AdviceForWrittenFile(
+                     workload.id, *paths.begin(),
+                     ObstaclesOfInstances(call.state(), workload)),
+                 .owner = workload.id});
 }
 
 void AddCertificateProblems(const Call& call, const RunSpec& spec, Found& out) {

@@ -1,7 +1,12 @@
 #include "core/marathon/spec/file_mounts.h"
 
+#include <algorithm>
+
 #include "absl/strings/strip.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/replacement.h"
+#include "core/marathon/spec/service_policies.h"
 #include "core/volume_protocol/files/file_options.h"
 
 namespace quorate::marathon {
@@ -25,6 +30,28 @@ std::map<std::string, std::string> UploadsOf(const RunSpec& spec) {
       uploads.emplace(volume.external->name, volume.container_path);
   }
   return uploads;
+}
+
+WritableUploads WritableUploadsOf(const RunSpec& spec) {
+  WritableUploads uploads;
+  for (const VolumeSpec& volume : VolumesOf(spec)) {
+    if (IsFiles(volume) && !volume.read_only && !RunsOnce(spec) &&
+        PoliciesOf(spec).reports_written_files)
+      uploads.emplace(volume.container_path, volume.external->name);
+  }
+  return uploads;
+}
+
+bool ContinuesAnyOf(const RunSpec& spec, const WritableUploads& uploads) {
+  return !uploads.empty() &&
+         std::ranges::any_of(WritableUploadsOf(spec), [&](const auto& own) {
+           return std::ranges::count(uploads, own) > 0;
+         });
+}
+
+bool InheritsFiles(const RunSpec& before, const RunSpec& after) {
+  return ContinuesAnyOf(after, WritableUploadsOf(before)) ||
+         !NeedsNewInstances(before, after);
 }
 
 std::string UploadName(const std::string& app_id, const std::string& digest) {

@@ -19,6 +19,18 @@ std::optional<std::string> SecretOf(const ExternalVolume& files);
 // The digests of the uploads, each with the first path at which it is mounted.
 std::map<std::string, std::string> UploadsOf(const RunSpec& spec);
 
+// The digests of the uploads whose changes an agent keeps, by their paths in
+// the container.
+using WritableUploads = std::map<std::string, std::string>;
+WritableUploads WritableUploadsOf(const RunSpec& spec);
+
+// Whether an instance of `spec` would continue the copy of one of `uploads`.
+bool ContinuesAnyOf(const RunSpec& spec, const WritableUploads& uploads);
+
+// Whether an instance of `after` continues files of its predecessor on the same
+// agent: all of them after a restart, and writable uploads after an upgrade.
+bool InheritsFiles(const RunSpec& before, const RunSpec& after);
+
 // An upload belongs to one app, and is stored and requested under this name.
 std::string UploadName(const std::string& app_id, const std::string& digest);
 

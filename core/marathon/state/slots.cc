@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/modes.h"
-#include "core/marathon/spec/replacement.h"
 #include "core/marathon/spec/service_policies.h"
 
 namespace quorate::marathon {
@@ -43,6 +43,10 @@ int ChooseSlot(const Workload& workload, const Instance& instance) {
   for (const int slot : workload.vacated_slots) {
     if (!held.contains(slot)) return slot;
   }
+  for (const auto& [slot, written] : workload.written_uploads) {
+    if (!held.contains(slot) && written.agent_id == instance.agent->id)
+      return slot;
+  }
   int unused = 1;
   while (held.contains(unused)) ++unused;
   // If no instance is missing, this one starts before its predecessor stops.
@@ -54,7 +58,7 @@ int ChooseSlot(const Workload& workload, const Instance& instance) {
     // instance that inherits files takes one.
     if (!staying.contains(other.slot) &&
         (other.slot <= workload.Wanted() ||
-         !NeedsNewInstances(*other.spec, *instance.spec)))
+         InheritsFiles(*other.spec, *instance.spec)))
       best = std::max(best, {is_beside(other), other.staged_at, other.slot});
   }
   return std::get<int>(best);

@@ -261,6 +261,30 @@ absl::StatusOr<std::string> DecodeFramework(const std::string& bytes) {
   return record.id();
 }
 
+namespace {
+
+void WriteWrittenUploads(const Workload& workload, records::Workload& record) {
+  for (const auto& [slot, written] : workload.written_uploads) {
+    for (const auto& [path, digest] : written.digests) {
+      records::Workload::WrittenUpload& out = *record.add_written_uploads();
+      out.set_slot(slot);
+      out.set_agent_id(written.agent_id);
+      out.set_path(path);
+      out.set_digest(digest);
+    }
+  }
+}
+
+void ReadWrittenUploads(const records::Workload& record, Workload& workload) {
+  for (const records::Workload::WrittenUpload& in : record.written_uploads()) {
+    WrittenUploads& written = workload.written_uploads[in.slot()];
+    written.agent_id = in.agent_id();
+    written.digests[in.path()] = in.digest();
+  }
+}
+
+}  // namespace
+
 std::string EncodeWorkload(const Workload& workload, const RunSpec* current) {
   records::Workload record;
   if (current) record.set_catalog_version(Nanos(current->version));
@@ -279,6 +303,7 @@ std::string EncodeWorkload(const Workload& workload, const RunSpec* current) {
     out.set_host_removed(failure->host_removed);
   }
   WriteServiceRecord(workload.service_record, record);
+  WriteWrittenUploads(workload, record);
   record.set_failures(workload.failures);
   record.set_suspended(workload.suspended);
   if (const auto& canary = workload.canary) {
@@ -340,6 +365,7 @@ absl::StatusOr<RunSpecPtr> DecodeWorkload(const std::string& bytes,
                             : in.message().ends_with("gone by operator")};
   }
   workload.service_record = ReadServiceRecord(record);
+  ReadWrittenUploads(record, workload);
   workload.failures = record.failures();
   workload.suspended = record.suspended();
   if (record.has_canary_phase()) {

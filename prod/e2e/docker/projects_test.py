@@ -351,6 +351,10 @@ class HostsTest(unittest.TestCase):
             "--import=FILE", mesos("status", status=None)))
         project("restart")
         self.assertEqual(project("exec web cat /state"), "second\n")
+        founded.write(HOSTS[0], {"notes/compose.override.yaml":
+                                 "services: {web: {environment: [A=1]}}"})
+        project("deploy .")
+        self.assertEqual(project("exec web cat /state"), "second\n")
         project("exec web sh -c", "echo 2 > /state")
         SITE.cut_power(HOSTS[1])
         SITE.power_on(HOSTS[1])

@@ -88,7 +88,8 @@ class RemediesTest(unittest.TestCase):
         self.assertEqual(self.host.run("cat /root/shop/saved/file").strip(),
                          "mine")
         eventually(lambda: self.follow(
-            "kSaveWrittenFile", self.mesos(plan), FILE="conf"), 120)
+            "kSaveWrittenFile", self.mesos("status", status=None), FILE="conf"),
+            120)
         self.mesos("deploy --import=conf .")
         self.assertIn("new", self.mesos("exec web cat /conf"))
 

@@ -44,6 +44,7 @@ constexpr struct {
     {"removed-mount", kLosesData},
     {"abandoned-volume", kLosesData},
     {"deleted-volume", kLosesData},
+    {"written-files", kLosesData},
     {"persistent-volume", kInUse},
     {"volumes-apart", kApart},
     {"missing-secret", kNoSecret},

@@ -219,7 +219,24 @@ bool BreakTransfers(Model& m) {
   return true;
 }
 
-// The change must be reported, since an upgrade would drop it.
+// The user edits the same file at once, and tries a deployment.
+void CheckEditOfWrittenUpload(Model& m, const Project& project,
+                              const std::string& app, int container) {
+  const std::string name = NameOf(app);
+  if (project.open_commands > 0 || !project.steady.contains(name) ||
+      !project.file.contains(name) || m.stack.faults.lasting() ||
+      project.ReleaseOf(project.state.at(name)).container != container)
+    return;
+  std::string& file = m.stack.mesos.files[app + ".conf"];
+  file += "edited";
+  const Exit exit = m.stack.mesos.Run(
+      absl::StrCat("deploy --dry-run /", project.name, "/compose.yaml"));
+  file.resize(file.rfind("edited"));
+  m.checks.WhenCalm("no deployment drops a changed file without consent",
+                    exit.began - 1min, !exit.status.ok(), exit.output);
+}
+
+// The change must be reported, since another host would not get it.
 bool WriteToUpload(Model& m) {
   for (const auto& [id, process] : m.programs.running) {
     const Instance& each = *process.instance;
@@ -229,6 +246,9 @@ bool WriteToUpload(Model& m) {
       continue;
     m.Note(each.ToString() + " changes its uploaded file");
     AppendToFile(each.host->files(), path, " ");
+    Project& project = m.ProjectOf(each.app);
+    project.written_uploads.insert(process.release->container);
+    CheckEditOfWrittenUpload(m, project, each.app, process.release->container);
     return true;
   }
   return false;

@@ -46,9 +46,12 @@ bool Project::MayHave(const std::function<bool(const std::string&,
 
 bool Project::DropsMount(const State& before, const State& after) const {
   return std::ranges::any_of(before, [&](const auto& each) {
-    const Storage storage = ReleaseOf(each.second).storage;
-    return storage != Storage::kNone && after.contains(each.first) &&
-           ReleaseOf(after.at(each.first)).storage != storage;
+    if (!after.contains(each.first)) return false;
+    const Release& old = ReleaseOf(each.second);
+    const Release& next = ReleaseOf(after.at(each.first));
+    return (old.storage != Storage::kNone && next.storage != old.storage) ||
+           (written_uploads.contains(old.container) &&
+            next.container != old.container);
   });
 }
 

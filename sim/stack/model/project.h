@@ -120,6 +120,8 @@ struct Project {
   std::set<std::string> halfway;
   // The services that have had an episode since the last checkpoint.
   std::set<std::string> ailing;
+  // The releases of which a process has changed the uploaded file.
+  std::set<int> written_uploads;
 
   KnownHistory history;
 

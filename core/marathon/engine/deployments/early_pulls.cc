@@ -13,9 +13,9 @@
 #include "core/marathon/engine/placement/homes.h"
 #include "core/marathon/engine/placement/launch_queue.h"
 #include "core/marathon/engine/private_messages.h"
+#include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/image_check.h"
 #include "core/marathon/spec/named_mounts.h"
-#include "core/marathon/spec/replacement.h"
 #include "core/marathon/spec/resolved_image.h"
 #include "core/volume_protocol/inquiry/channel.h"
 
@@ -262,10 +262,10 @@ bool EarlyPulls::MustWait(Workload& workload, const Upgrade& upgrade,
     case Pull::Phase::kSkipped:
       return false;
     case Pull::Phase::kPulled:
-      // The replacement prefers the agent that has the image. In a restart,
-      // RememberHomes adds it.
+      // The replacement prefers the agent that has the image. If it inherits
+      // files, RememberHomes adds that agent.
       if (can_move && !victim.evacuating &&
-          (!ReturnsHome(workload) || NeedsNewInstances(*victim.spec, spec)) &&
+          (!ReturnsHome(workload) || !InheritsFiles(*victim.spec, spec)) &&
           spec.constraints == victim.spec->constraints)
         AddDestination(context_, workload, victim.agent->id);
       return false;

@@ -9,6 +9,7 @@
 #include "core/marathon/planner/every_agent.h"
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/replacement.h"
 #include "core/marathon/spec/service_policies.h"
@@ -43,13 +44,21 @@ bool HandsOverFiles(const Workload& workload) {
   });
 }
 
+// An old and a new instance must not write to one copy at once.
+bool HandsOverWrittenUploads(const Workload& workload) {
+  return workload.replacing &&
+         std::ranges::any_of(workload.written_uploads, [&](const auto& each) {
+           return ContinuesAnyOf(*workload.active, each.second.digests);
+         });
+}
+
 // `spec`, with the strategy of the present rollout. Only a container that has
 // ended can hand over all of its files, so a restart stops each instance before
 // it starts the next, while the other replicas serve.
 RunSpecPtr WithPresentStrategy(const Workload& workload, RunSpecPtr spec,
                                int declared_replicas = 0) {
   if (!spec || spec->instances == 0 ||
-      !(HandsOverFiles(workload) ||
+      !(HandsOverFiles(workload) || HandsOverWrittenUploads(workload) ||
         OutgrowsItsStrategy(*spec, declared_replicas)))
     return spec;
   auto restarted = std::make_shared<RunSpec>(*spec);

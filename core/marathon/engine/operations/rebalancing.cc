@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/planner/rollout.h"
+#include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
@@ -27,6 +28,10 @@ Rebalancing PlanFor(const AgentTable& agents, const Workload& workload,
     cause = HasPersistentVolumes(spec)
                 ? "instances with persistent volumes cannot move"
                 : "its instances stay with their named volumes";
+  } else if (std::ranges::any_of(workload.written_uploads, [&](auto& each) {
+               return ContinuesAnyOf(spec, each.second.digests);
+             })) {
+    cause = "its instances stay with the uploaded files that they have changed";
   } else if (!workload.deployment_id.empty()) {
     cause = "it is being deployed; try again afterwards";
   } else if (!HasConverged(instances, spec, Mode::kMaintain)) {

@@ -6,15 +6,16 @@
 
 #include "core/marathon/engine/instances/failures.h"
 #include "core/marathon/engine/placement/launch_queue.h"
+#include "core/marathon/placement/constraints.h"
+#include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
-#include "core/marathon/spec/replacement.h"
 #include "core/marathon/spec/service_policies.h"
 
 namespace quorate::marathon {
 namespace {
 
-// The instances that a stop or a restart ends, and that have no successor yet.
+// The instances whose successors inherit files, and that have none yet.
 std::vector<const Instance*> InstancesToSucceed(const Workload& workload) {
   const RunSpec& spec = *workload.active;
   std::set<int> taken = {0};
@@ -30,10 +31,29 @@ std::vector<const Instance*> InstancesToSucceed(const Workload& workload) {
   std::map<Version, bool> differs;  // Each comparison copies the definitions.
   std::erase_if(found, [&](const Instance* each) {
     const auto [known, is_new] = differs.try_emplace(each->spec->version);
-    if (is_new) known->second = NeedsNewInstances(*each->spec, spec);
+    if (is_new) known->second = !InheritsFiles(*each->spec, spec);
     return known->second || taken.contains(each->slot);
   });
   return found;
+}
+
+// The agents with the changed uploads of the slots that have no instance.
+// Unlike a destination, such an agent is still known after a launch has failed
+// there.
+std::vector<std::string> AgentsWithWrittenUploads(const Workload& workload) {
+  std::vector<std::string> agents;
+  const RunSpecPtr& spec = workload.active;
+  for (const auto& [slot, written] : workload.written_uploads) {
+    const auto holds_slot = [wanted = slot](const auto& each) {
+      return each.second.slot == wanted && !each.second.decommissioned &&
+             !each.second.inactive;
+    };
+    if (spec && IsReplicated(*spec) && !HasLocalData(*spec) &&
+        ContinuesAnyOf(*spec, written.digests) &&
+        std::ranges::none_of(workload.instances.all(), holds_slot))
+      agents.push_back(written.agent_id);
+  }
+  return agents;
 }
 
 }  // namespace
@@ -59,6 +79,10 @@ void RememberHomes(Context& context, Workload& workload,
 }
 
 std::vector<std::string> PreferredAgents(const Workload& workload) {
+  if (workload.destinations.empty()) {
+    if (auto agents = AgentsWithWrittenUploads(workload); !agents.empty())
+      return agents;
+  }
   if (!ReturnsHome(workload)) return workload.destinations;
   // A new instance gets the lowest vacated slot.
   if (!workload.destinations.empty()) return {workload.destinations.front()};
@@ -70,6 +94,17 @@ std::vector<std::string> PreferredAgents(const Workload& workload) {
       homes.push_back(each->agent->id);
   }
   return homes;
+}
+
+bool MustReturnHome(const AgentTable& agents, const Workload& workload) {
+  return std::ranges::any_of(
+      AgentsWithWrittenUploads(workload), [&](const std::string& id) {
+        const KnownAgent* home = agents.Find(id);
+        return home != nullptr && home->listed && !home->closed &&
+               Constraints(workload.active->constraints)
+                   .Allow(*home->agent, {}) &&
+               std::ranges::count(PreferredAgents(workload), id) > 0;
+      });
 }
 
 void UseDestination(Context& context, Workload& workload,

@@ -1,5 +1,6 @@
 // The home of a Compose service's instance is the agent that has the files of
-// its predecessor. After a restart or a stop, the launch prefers that agent.
+// its predecessor. After a restart, a stop, or an upgrade that keeps a writable
+// upload, the launch prefers that agent.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_PLACEMENT_HOMES_H_
 #define QUORATE_CORE_MARATHON_ENGINE_PLACEMENT_HOMES_H_
@@ -22,6 +23,10 @@ bool ReturnsHome(const Workload& workload);
 
 // The ids of the agents that the next launch prefers. May be empty.
 std::vector<std::string> PreferredAgents(const Workload& workload);
+
+// True if the next launch must wait for a preferred agent, which takes tasks
+// and has an upload that the replica has changed.
+bool MustReturnHome(const AgentTable& agents, const Workload& workload);
 
 // Removes the destination that a launch on this agent has used up.
 void UseDestination(Context& context, Workload& workload,

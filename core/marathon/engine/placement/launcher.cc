@@ -244,6 +244,7 @@ void Launcher::Serve(Candidate& candidate, RoleOffers& offers) {
 
 // Starts the wait if it has not begun. At its end, the declined offers return.
 bool Launcher::HasWaitedToShare(Candidate& candidate) {
+  if (MustReturnHome(context_.state.agents, *candidate.workload)) return false;
   const io::Instant now = context_.clock.Now();
   std::optional<io::Instant>& from = candidate.workload->shares_from;
   if (!from) from = now + kWaitBeforeSharing;

@@ -1,13 +1,15 @@
 #include "core/marathon/engine/volumes/written_files.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/spec/file_mounts.h"
-#include "core/marathon/spec/modes.h"
-#include "core/marathon/spec/service_policies.h"
+#include "core/marathon/spec/id.h"
 #include "core/problems/remedies.h"
 #include "core/volume_protocol/inquiry/channel.h"
 #include "core/volume_protocol/inquiry/inquiry.pb.h"
@@ -21,15 +23,18 @@ constexpr io::Duration kEndedFindingLifetime = std::chrono::days(1);
 constexpr char kLivePrefix[] = "written by ";
 constexpr char kEndedPrefix[] = "left by ";
 
-std::set<std::string> WritableUploadsOf(const RunSpec& spec) {
-  std::set<std::string> paths;
-  if (RunsOnce(spec)) return paths;
-  for (const VolumeSpec& volume : VolumesOf(spec)) {
-    if (IsFiles(volume) && !volume.read_only &&
-        PoliciesOf(spec).reports_written_files)
-      paths.insert(volume.container_path);
-  }
-  return paths;
+WritableUploads UploadsAt(const RunSpec& spec,
+                          const std::set<std::string>& paths) {
+  WritableUploads uploads = WritableUploadsOf(spec);
+  std::erase_if(uploads,
+                [&](const auto& each) { return !paths.contains(each.first); });
+  return uploads;
+}
+
+bool HasInstanceInSlot(const Workload& workload, int slot) {
+  return std::ranges::any_of(workload.instances.all(), [&](const auto& each) {
+    return each.second.slot == slot;
+  });
 }
 
 }  // namespace
@@ -54,6 +59,7 @@ std::set<std::string> WrittenFiles::Follow(const Workload& workload) {
     finding.spec = instance.spec;
     finding.task_id = instance.tasks.front().id;
     finding.agent_id = instance.agent->id;
+    finding.slot = instance.slot;
     finding.has_ended = false;
     ExpireAfter(key, kFindingLifetime);
     live.insert(key);
@@ -76,7 +82,7 @@ void WrittenFiles::Ask(const std::string& key, Finding& finding) {
 WrittenFiles::Changes WrittenFiles::Poll(const Workload& workload) {
   Changes changes;
   if (!workload.active) return changes;
-  const std::set<std::string> writable = WritableUploadsOf(*workload.active);
+  const WritableUploads writable = WritableUploadsOf(*workload.active);
   if (writable.empty()) return changes;
   const std::set<std::string> live = Follow(workload);
   const std::string prefix = workload.id + " ";
@@ -85,9 +91,10 @@ WrittenFiles::Changes WrittenFiles::Poll(const Workload& workload) {
     const auto entry = next++;
     auto& [key, finding] = *entry;
     if (!live.contains(key) && !finding.has_ended) {
-      // The plan of the upgrade has named this loss.
+      // The user has agreed to replace these files.
       if (!finding.paths.empty() &&
-          ConfigDiffers(*finding.spec, *workload.active)) {
+          !ContinuesAnyOf(*workload.active,
+                          UploadsAt(*finding.spec, finding.paths))) {
         findings_.erase(entry);
         continue;
       }
@@ -102,6 +109,57 @@ WrittenFiles::Changes WrittenFiles::Poll(const Workload& workload) {
     Ask(key, finding);
   }
   return changes;
+}
+
+void WrittenFiles::Refresh(const std::string& id, std::function<void()> done) {
+  std::set<std::string> awaited;
+  const auto& all = context_.state.workloads;
+  for (auto each = all.lower_bound(id);
+       each != all.end() && each->first.starts_with(id); ++each) {
+    const Workload& workload = each->second;
+    if (!calls_.subscribed() || !IsWithin(workload.id, id) ||
+        !workload.active || WritableUploadsOf(*workload.active).empty())
+      continue;
+    for (const std::string& key : Follow(workload)) {
+      Finding& finding = findings_.at(key);
+      if (context_.state.agents.IsSilent(finding.agent_id)) continue;
+      finding.next_question = io::Instant::min();
+      awaited.insert(key);
+    }
+    Poll(workload);
+  }
+  if (awaited.empty()) return done();
+  const auto entry = refreshing_.emplace(refreshing_.end());
+  entry->awaited = std::move(awaited);
+  entry->finish = [this, entry, done = std::move(done)] {
+    done();
+    refreshing_.erase(entry);
+  };
+  entry->timer = context_.clock.RunAfter(kMaxRefreshTime, entry->finish);
+}
+
+// A deployment may be rolled back, so no record is dropped before its end.
+void WrittenFiles::Store(const Finding& finding) {
+  Workload* workload = context_.state.FindWorkload(finding.spec->id);
+  if (workload == nullptr) return;
+  // An ended task adds only what a stopped service has written as it stopped.
+  if (finding.has_ended && (workload->instances.Live() > 0 ||
+                            workload->written_uploads.contains(finding.slot)))
+    return;
+  auto records = workload->written_uploads;
+  if (workload->deployment_id.empty() && !finding.has_ended) {
+    const bool is_complete = workload->instances.Live() >= workload->Wanted();
+    std::erase_if(records, [&](const auto& each) {
+      return each.first == finding.slot ||
+             (is_complete && !HasInstanceInSlot(*workload, each.first));
+    });
+  }
+  if (!finding.paths.empty())
+    records[finding.slot] = {finding.agent_id,
+                             UploadsAt(*finding.spec, finding.paths)};
+  if (records == workload->written_uploads) return;
+  workload->written_uploads = std::move(records);
+  context_.Save(*workload);
 }
 
 std::vector<std::string> WrittenFiles::WarningsAbout(
@@ -128,11 +186,16 @@ void WrittenFiles::OnAnswer(const std::string& agent_id,
   absl::string_view key = answer.id();
   const bool has_ended = absl::ConsumePrefix(&key, kEndedPrefix);
   if (!has_ended && !absl::ConsumePrefix(&key, kLivePrefix)) return;
+  for (Refreshing& each : refreshing_) {
+    if (each.awaited.erase(std::string(key)) > 0 && each.awaited.empty())
+      each.timer = context_.clock.RunAfter(io::Duration::zero(), each.finish);
+  }
   const auto found = findings_.find(std::string(key));
   if (found == findings_.end() || found->second.agent_id != agent_id ||
       found->second.has_ended != has_ended || answer.has_error())
     return;
   found->second.paths = {answer.written().begin(), answer.written().end()};
+  Store(found->second);
   if (has_ended && answer.written().empty()) findings_.erase(found);
 }
 

@@ -1,11 +1,14 @@
-// Learns from the agents which uploaded files the instances have changed. Such
-// a change stays on its host, and reaches only the later instances of the same
-// replica and definition there. Nothing is stored.
+// Learns from the agents which uploaded files the instances have changed, and
+// stores that in Workload::written_uploads. Such a change stays on its host,
+// and reaches the later instances of the same replica there that have the same
+// upload.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_VOLUMES_WRITTEN_FILES_H_
 #define QUORATE_CORE_MARATHON_ENGINE_VOLUMES_WRITTEN_FILES_H_
 
 #include <chrono>
+#include <functional>
+#include <list>
 #include <map>
 #include <set>
 #include <string>
@@ -25,6 +28,7 @@ class CallQueue;
 class WrittenFiles {
  public:
   static constexpr io::Duration kPause = std::chrono::seconds(5);
+  static constexpr io::Duration kMaxRefreshTime = std::chrono::seconds(2);
   static constexpr size_t kMaxInstances = 16;  // That are asked about at once.
 
   // The paths are those in the container.
@@ -39,6 +43,10 @@ class WrittenFiles {
 
   // Returns what the last answers said, and asks again if the pause is over.
   Changes Poll(const Workload& workload);
+  // Asks about the service or project `id` at once. Calls `done` when the
+  // agents have answered or kMaxRefreshTime has passed, and during this call if
+  // there is nothing to ask.
+  void Refresh(const std::string& id, std::function<void()> done);
   // The warnings for a drain of the agent.
   std::vector<std::string> WarningsAbout(const std::string& agent_id) const;
   // Ignores an answer to any other question.
@@ -49,20 +57,29 @@ class WrittenFiles {
     RunSpecPtr spec;
     std::string task_id;
     std::string agent_id;
+    int slot = 0;
     std::set<std::string> paths;
     bool has_ended = false;
     io::Instant next_question = io::Instant::min();
     io::Timer expiry;
   };
 
+  struct Refreshing {
+    std::set<std::string> awaited;  // The keys of findings.
+    std::function<void()> finish;
+    io::Timer timer;
+  };
+
   // Has a finding for each live instance that may write, and returns the keys.
   std::set<std::string> Follow(const Workload& workload);
   void ExpireAfter(const std::string& key, io::Duration lifetime);
   void Ask(const std::string& key, Finding& finding);
+  void Store(const Finding& finding);
 
   Context& context_;
   CallQueue& calls_;
   std::map<std::string, Finding> findings_;  // By "APP TASK".
+  std::list<Refreshing> refreshing_;
 };
 
 // Says how to keep the change of `path` in the app `id`.
