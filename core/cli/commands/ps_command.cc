@@ -1,6 +1,8 @@
 #include "core/cli/commands/ps_command.h"
 
 #include <algorithm>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,8 +17,10 @@
 #include "core/cli/terminal.h"
 #include "core/client/causes.h"
 #include "core/client/instances.h"
+#include "core/client/projects.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/id.h"
 #include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/version.h"
 
@@ -66,6 +70,65 @@ std::string PublishedPortsText(const marathon::Service& service) {
   return absl::StrJoin(ports, ", ");
 }
 
+// The definitions of one service's containers, which differ from the service's
+// own while an upgrade is unfinished.
+class RunningDefinitions {
+ public:
+  RunningDefinitions(Session& session, const json::Value& app)
+      : session_(session),
+        id_(app["id"].AsString()),
+        known_{{std::string(app["version"].AsString()), app}} {}
+
+  // Null if Marathon has dropped that version since it listed the task.
+  const json::Value& OfTask(const client::AppTask& task) {
+    const auto [known, is_new] = known_.try_emplace(task.version);
+    if (!is_new) return known->second;
+    const auto answer = session_.Marathon(
+        {.target = absl::StrCat("/v2/apps", client::IdPath(id_), "/versions/",
+                                http::PercentEncode(task.version))});
+    if (!absl::IsNotFound(answer.status()))
+      known->second = session_.Check(answer);
+    return known->second;
+  }
+
+  // A job runs as in the last version of its project that has worked. No value
+  // if it has none.
+  std::optional<json::Value> OfJob() {
+    const auto list = session_.Check(session_.AskMarathon<client::ProjectList>(
+        {.target = absl::StrCat(client::ProjectList::kPath,
+                                client::IdPath(marathon::ParentId(id_)),
+                                "?embed=definitions")}));
+    for (const client::Project& project : list.projects) {
+      const auto& jobs = project.source["jobs"].items();
+      const auto job = std::ranges::find_if(jobs, [&](const json::Value& each) {
+        return each["service"].AsString() == id_;
+      });
+      if (job == jobs.end()) continue;
+      for (const client::ProjectVersion& version : project.versions) {
+        if (version.number != (*job)["version"].AsInt()) continue;
+        for (const json::Value& each : version.source["definitions"].items()) {
+          if (each["id"].AsString() == id_) return each;
+        }
+      }
+    }
+    return std::nullopt;
+  }
+
+ private:
+  Session& session_;
+  const std::string id_;
+  std::map<std::string, json::Value> known_;  // By version.
+};
+
+// Scaling and edits in place make versions too, but keep this time.
+absl::string_view ContainerTimeOf(const json::Value& definition) {
+  return definition["versionInfo"]["lastConfigChangeAt"].AsString();
+}
+
+absl::string_view ImageNameOf(const json::Value& definition) {
+  return definition["container"]["docker"]["image"].AsString();
+}
+
 void AddContainerRows(Session& session, const json::Value& app,
                       const client::AppSummary& summary,
                       const std::optional<Replica>& replica, Table& table) {
@@ -73,25 +136,37 @@ void AddContainerRows(Session& session, const json::Value& app,
   const marathon::Service service = marathon::DecodeService(
       marathon::ReadApp(marathon::Field(app, problems)));
   if (!problems.empty()) session.FailWith(problems.ToStatus());
-  const absl::string_view image =
-      app["container"]["docker"]["image"].AsString();
-  const auto add = [&](const client::AppTask& task, const std::string& status) {
+  const auto add = [&](const client::AppTask& task, std::string status,
+                       const json::Value& definition) {
+    if (ContainerTimeOf(definition) != ContainerTimeOf(app)) {
+      status += ", outdated";
+    } else if (summary.canary &&
+               std::ranges::count(summary.canary->task_ids, task.id) > 0) {
+      status += ", canary";
+    }
+    const absl::string_view image = ImageNameOf(definition);
     table.Add({Printable(service.id), Printable(OriginOf(task.id).instance),
                Printable(session.ShowsToPerson() ? ShortImageName(image)
                                                  : std::string(image)),
                Printable(session.HostName(task.host)), Printable(status),
                Printable(PublishedPortsText(service))});
   };
+  RunningDefinitions definitions(session, app);
   const auto list = client::As<client::AppTaskList>(app);
   for (const client::AppTask& task : list.tasks) {
     if (replica && task.id != replica->task_id) continue;
-    add(task, std::ranges::count(summary.suspected_task_ids, task.id) > 0
-                  ? "host is silent"
-                  : ContainerStatus(task, session.clock().WallNow()));
+    add(task,
+        std::ranges::count(summary.suspected_task_ids, task.id) > 0
+            ? "host is silent"
+            : ContainerStatus(task, session.clock().WallNow()),
+        task.version.empty() ? app : definitions.OfTask(task));
   }
-  if (list.tasks.empty())
-    add({}, service.instances == 0 ? "stopped"
-                                   : absl::AsciiStrToLower(summary.status));
+  if (!list.tasks.empty()) return;
+  const bool is_job = service.instances > 0 && !service.schedule.cron.empty();
+  add({},
+      service.instances == 0 ? "stopped"
+                             : absl::AsciiStrToLower(summary.status),
+      is_job ? definitions.OfJob().value_or(app) : app);
 }
 
 }  // namespace
