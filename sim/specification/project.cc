@@ -22,11 +22,35 @@ int Project::Deploy(const File& file, Fate fate) {
     if (TakesForeignPort(name, entry.definition)) return kRefused;
   }
   CancelCommits();
-  if (fate == Fate::kAreRolledBack) return kFailed;
+  if (fate == Fate::kAreRolledBack) {
+    Undo(file);
+    return kFailed;
+  }
   for (auto& [name, service] : services) service.exists &= file.contains(name);
   for (const auto& [name, entry] : file) Revise(services[name], entry, fate);
   StoreVersion(current);
   return fate == Fate::kWork ? kSucceeded : kFailed;
+}
+
+// What a failed deployment of `file` leaves behind.
+void Project::Undo(const File& file) {
+  const bool was_stopped = IsStopped();
+  for (const auto& [name, entry] : file) {
+    if (!Has(name)) continue;
+    Service& service = services.at(name);
+    const Revision& present = service.revision();
+    const int image = entry.definition.data_image;
+    if (image != 0 &&
+        (image != present.definition.data_image ||
+         (service.replicas == 0 && entry.definition == present.definition))) {
+      Revise(service, entry, Fate::kWork);
+    } else if (was_stopped && !HasFailed(name)) {
+      SetReplicas(service, present.replicas == entry.replicas
+                               ? entry.replicas
+                               : experience.at(present.number).ran);
+    }
+  }
+  StoreVersion(current);
 }
 
 void Project::Revise(Service& service, const FileEntry& entry, Fate fate) {

@@ -36,6 +36,7 @@ struct Definition {
   int port = 0;  // The published one, if any.
   int max_replicas = INT_MAX;
   int64_t variant = 0;  // It tells definitions of one release apart.
+  int data_image = 0;   // If it writes to a volume, the number of its image.
 };
 
 struct FileEntry {
@@ -47,8 +48,8 @@ using File = std::map<std::string, FileEntry>;  // By the service's name.
 // What becomes of the services that a deployment changes.
 enum class Fate {
   kWork,
-  kAreRolledBack,
-  kStayFailed,  // Until ServeLate.
+  kAreRolledBack,  // A service without a volume is at fault.
+  kStayFailed,     // Until ServeLate.
 };
 
 struct Revision {
@@ -126,6 +127,7 @@ class Project {
   bool CancelCommits();
   bool TakesForeignPort(const std::string& name, const Definition& next) const;
   void Revise(Service& service, const FileEntry& entry, Fate fate);
+  void Undo(const File& file);
   void SetReplicas(Service& service, int replicas);
   int ReplicasAfterRollback(const Service& service, const Revision& target,
                             bool starts) const;

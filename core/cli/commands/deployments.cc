@@ -109,7 +109,7 @@ std::string ChangeFlags::Usage(const char* usage) {
   return absl::StrCat(
       usage,
       R"(  --dry-run         shows what would change, and changes nothing
-  --force           cancels a running deployment of the same services
+  --force           does not wait for a deployment of the same services
   --no-verify       counts a new instance as soon as it runs and is healthy, and
                     does not roll back when it fails
   --detach          returns as soon as the deployment has started

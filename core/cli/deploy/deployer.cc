@@ -396,6 +396,7 @@ void Deployer::Submit() {
 
 void Deployer::OnSubmitted(
     const client::Answer<client::AcceptedChange>& answer) {
+  accepted_version_ = std::string(answer.source["version"].AsString());
   Follow(answer.deployment_id);
 }
 
@@ -533,7 +534,20 @@ void Deployer::OnProgress(
                                  " is held; 'mesos promote' continues it, and "
                                  "'mesos rollback' undoes it"));
   }
-  RunLater(&Deployer::Poll);
+  if (!HasFinishedOwnPart(progress)) return RunLater(&Deployer::Poll);
+  Conclude(absl::StrCat("the change is in effect, and deployment ", following_,
+                        " goes on with its other services"));
+}
+
+bool Deployer::HasFinishedOwnPart(
+    const client::Answer<client::DeploymentProgress>& progress) const {
+  const absl::string_view began = progress.source["version"].AsString();
+  return failure_.empty() && !began.empty() && began < accepted_version_ &&
+         std::ranges::none_of(
+             progress.actions,
+             [&](const auto& app) {
+               return IsInFile(app) && !app.reason.empty();
+             });
 }
 
 // Marathon's timestamps are ordered like their texts.
@@ -552,6 +566,10 @@ void Deployer::OnOutcome(const client::DeploymentProgress& outcome) {
   const std::string ending =
       absl::StrCat(state == "cancelled" ? "was " : "", state,
                    reason.empty() ? "" : ": ", reason);
+  if (state != "succeeded" && !outcome.task_id.empty()) {
+    result_.task_id = outcome.task_id;
+    result_.agent_id = outcome.agent_id;
+  }
   if (!failure_.empty()) {
     return Finish(Kind::kFailed, absl::StrCat(failure_, "; the rollback ",
                                               ending, LostVolumes(preview_)));
@@ -564,8 +582,6 @@ void Deployer::OnOutcome(const client::DeploymentProgress& outcome) {
     return Inspect();
   }
   std::ranges::copy(outcome.codes, std::back_inserter(result_.codes));
-  result_.task_id = outcome.task_id;
-  result_.agent_id = outcome.agent_id;
   if (outcome.rollback_id.empty()) {
     return Finish(Kind::kFailed, std::move(message));
   }

@@ -125,6 +125,10 @@ class Deployer {
   void Poll();
   void OnProgress(const client::Answer<client::DeploymentProgress>& progress);
   void ReportCrash(const client::AppSummary& app, absl::string_view since);
+  // True if the change has joined an earlier deployment, and need not wait for
+  // the rest of that.
+  bool HasFinishedOwnPart(
+      const client::Answer<client::DeploymentProgress>& progress) const;
   void OnOutcome(const client::DeploymentProgress& outcome);
   // Prints the warnings of the file's stored apps, and then finishes.
   void Conclude(std::string message);
@@ -163,9 +167,10 @@ class Deployer {
   std::vector<client::MissingFiles> to_upload_;
   bool submitted_ = false;  // A request that changes something was sent.
   bool finished_ = false;
-  std::string following_;  // The deployment, or its rollback.
-  std::string failure_;    // Set while a rollback is being followed.
-  std::string success_;    // Set once a deployment has succeeded.
+  std::string following_;         // The deployment, or its rollback.
+  std::string accepted_version_;  // Of the submitted change.
+  std::string failure_;           // Set while a rollback is being followed.
+  std::string success_;           // Set once a deployment has succeeded.
   std::optional<io::Instant> last_answer_;
   std::map<std::string, std::string> reported_;
   std::set<std::string> warned_;

@@ -10,6 +10,7 @@
 #include "core/marathon/admission/checks.h"
 #include "core/marathon/engine/deployments/migrations.h"
 #include "core/marathon/engine/deployments/preconditions.h"
+#include "core/marathon/engine/deployments/rollback_scope.h"
 #include "core/marathon/engine/deployments/takeover.h"
 #include "core/marathon/engine/volumes/file_store.h"
 #include "core/marathon/requests/authorization.h"
@@ -181,6 +182,8 @@ constexpr AdmissionCheck kAnnouncements[] = {
     // An app is down, or leaves data behind.
     {AnnounceOutages, "outage"},
     {AnnounceLeftData, "left-data"},
+    // It gives its present data to an earlier image.
+    {AnnounceDowngrades, kDowngradeCode},
     // It gives up the files of its containers, loses them, or loses its changes
     // of uploaded ones.
     {AnnounceDisposableFiles, "disposable-files"},

@@ -32,6 +32,7 @@ void AnnounceNewVolumes(Review& review);
 // outages.cc
 void CheckSecretsOfStopped(Review& review);
 void AnnounceOutages(Review& review);
+void AnnounceDowngrades(Review& review);
 
 // ports.cc
 void CheckHostPorts(Review& review);

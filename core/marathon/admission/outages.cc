@@ -1,10 +1,12 @@
-// The changes that stop instances before their successors run.
+// The changes that stop instances before their successors run, or after which
+// those may be unable to start.
 
 #include <string>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/marathon/admission/checks.h"
+#include "core/marathon/engine/deployments/rollback_scope.h"
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/modes.h"
@@ -120,6 +122,12 @@ void AnnounceOutages(Review& review) {
                                    kRestartOrderLabel,
                                    "=start-first avoids that outage"));
   }
+}
+
+void AnnounceDowngrades(Review& review) {
+  if (!review.intent.is_rollback) return;
+  for (const auto& [id, clause] : DowngradesOf(review.state, review.change))
+    review.Announce(Consequence::Kind::kData, id, clause);
 }
 
 }  // namespace quorate::marathon

@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/client/causes.h"
+#include "core/marathon/engine/deployments/rollback_scope.h"
 #include "core/marathon/engine/operations/operations.h"
 #include "core/marathon/engine/projects/commits.h"
 #include "core/marathon/engine/projects/projects.h"
@@ -90,8 +91,13 @@ absl::StatusOr<Change> PlanUndo(const Call& call, const std::string& id) {
 http::Response UndoDeployment(const Call& call, const std::string& id) {
   absl::StatusOr<Change> change = PlanUndo(call, id);
   if (!change.ok()) return ErrorResponse(change.status());
-  if (call.query.Flag("dryRun"))
-    return DryRunResponse(call, {*std::move(change)});
+  if (call.query.Flag("dryRun")) {
+    Admitted undo = {*std::move(change)};
+    for (const auto& [app, clause] : DowngradesOf(call.state(), undo.change))
+      undo.consequences.push_back(
+          {Consequence::Kind::kData, app, clause + ".", kDowngradeCode});
+    return DryRunResponse(call, undo);
+  }
   if (const DeploymentOutcome* outcome = call.state().FindOutcome(id)) {
     http::Response response = ObjectResponse([&](ObjectWriter& out) {
       out.Put("deploymentId", outcome->rollback_id);

@@ -74,6 +74,31 @@ bool IsMigrationDue(Model& m, const Project& project, const State& state) {
          std::ranges::none_of(m.stack.instances.history(), has_succeeded);
 }
 
+// Whether `after` gives the storage of a service in `before` another image.
+bool ChangesImageOnData(const Project& project, const State& before,
+                        const State& after, const std::string& name) {
+  if (project.is_group || !before.contains(name) || !after.contains(name))
+    return false;
+  const Release& old = project.ContainerOf(before.at(name));
+  const Release& next = project.ContainerOf(after.at(name));
+  return &old != &next && old.storage != Storage::kNone &&
+         next.storage != Storage::kNone;
+}
+
+// The rollback of a deployment that has ended a stop starts the services with
+// the numbers that they last had.
+void AllowStartOfEarlierRevisions(Project& project) {
+  State state = project.state;
+  for (auto& [name, service] : state) {
+    if (service.replicas == 0 && project.history.rules.Has(name))
+      service.replicas =
+          project.history.rules.experience
+              .at(project.history.rules.services.at(name).revision().number)
+              .ran;
+  }
+  project.possible.insert(std::move(state));
+}
+
 // Records what the command may do. Returns the facts that bear on it.
 Facts Permit(Model& m, Project& project, const Change& change,
              const Effect& effect) {
@@ -97,12 +122,14 @@ Facts Permit(Model& m, Project& project, const Change& change,
   project.may_mix |= std::ranges::any_of(project.state, [](const auto& each) {
     return each.second.replicas == 0;
   });
+  if (!project.is_group) AllowStartOfEarlierRevisions(project);
   for (const std::string& name : was_known ? change.services : AllServices()) {
-    // A failed deployment spares the new services that have started, and the
-    // orphans.
+    // A failed deployment spares the new services that have started, the
+    // orphans, and the new images that have run on data.
     project.may_mix |=
         std::ranges::any_of(project.possible, [&](const State& each) {
-          return each.contains(name) != project.state.contains(name);
+          return each.contains(name) != project.state.contains(name) ||
+                 ChangesImageOnData(project, project.state, each, name);
         });
     project.changing.insert(name);
     if (was_known && !change.restarts && !project.is_group &&
@@ -167,6 +194,30 @@ void CheckReplacement(Model& m, const Project& project, const std::string& name,
   }
 }
 
+// A deployment has failed for a defect. `wanted` is what it was to deploy.
+void CheckNoDowngrade(Model& m, const Project& before, const State& wanted,
+                      const State& shown, const Exit& exit) {
+  for (const auto& [name, service] : wanted) {
+    const Release& release = before.ReleaseOf(service);
+    if (!ChangesImageOnData(before, before.state, wanted, name) ||
+        release.storage > Storage::kTwoVolumes ||
+        release.storage != before.ReleaseOf(before.state.at(name)).storage ||
+        before.IsDefective(service) || release.deadline_seconds != 0)
+      continue;
+    const bool has_run = std::ranges::any_of(
+        m.stack.instances.history(),
+        [&, app = before.IdOf(name)](const Instance& each) {
+          return each.app == app && each.revision == release.container &&
+                 each.started > exit.began;
+        });
+    m.checks.WhenCalm(
+        "no other service's failure downgrades a database", exit.began,
+        !has_run ||
+            (shown.contains(name) && shown.at(name).release == service.release),
+        name, " in ", ToString(shown), ": ", exit.output);
+  }
+}
+
 void CheckSpread(Model& m, const std::string& app, io::Instant since) {
   const Instances::List all = m.programs.Live(app);
   if (all.size() < 2 || m.stack.faults.lasting() ||
@@ -204,6 +255,28 @@ void CheckCanaries(Model& m, const Project& project, const Exit& exit) {
                                                each.second.promote_seconds == 0;
                                       }),
                   exit.output);
+}
+
+// `change` has made `project` of `before`, and has exited with 0.
+void CheckServices(Model& m, Project& project, const Project& before,
+                   const Change& change, Facts facts, const Exit& exit) {
+  for (const auto& [name, service] : project.state) {
+    const bool is_new = !before.state.contains(name) ||
+                        &project.ContainerOf(before.state.at(name)) !=
+                            &project.ContainerOf(service);
+    if (is_new) project.halfway.erase(name);
+    if (is_new) CheckReplacement(m, project, name, before.state, exit);
+    if (!change.services.contains(name) || (facts & kBlocking) != 0) continue;
+    const std::string deviation = CompareProcesses(m, project, name);
+    m.checks.WhenCalm("after exit status 0, all instances run", exit.began,
+                      deviation.empty(), deviation);
+    if (!before.state.contains(name)) {
+      CheckSpread(m, project.IdOf(name), exit.began);
+    } else if (before.steady.contains(name) && !IsOptional(name) &&
+               before.state.at(name).replicas > 0 && service.replicas > 0) {
+      CheckOutage(m, project.IdOf(name), exit);
+    }
+  }
 }
 
 // The job's release if it is new, and so is one that cannot work. Otherwise 0.
@@ -290,7 +363,14 @@ bool Apply(Model& m, Project& project, const Change& change) {
     project.Require(effect);
     project.history.predicted = std::move(predicted_history);
   }
-  if (m.overlaps() || !Observe(m, project) || !is_done) return false;
+  if (m.overlaps() || !Observe(m, project)) return false;
+  if (!is_done) {
+    State wanted = before.state;
+    effect(wanted);
+    if (was_known && project.ailing.empty() && (facts & kBlocking) == kDefect)
+      CheckNoDowngrade(m, before, wanted, project.state, exit);
+    return false;
+  }
   State predicted = project.state;
   effect(predicted);
   m.checks.Always("after exit status 0, the change is in effect",
@@ -298,23 +378,7 @@ bool Apply(Model& m, Project& project, const Change& change) {
                   ToString(project.state), " instead of ", ToString(predicted));
   if (!was_known) return false;
   CheckConsent(m, project, before.state, exit);
-  for (const auto& [name, service] : project.state) {
-    const bool is_new = !before.state.contains(name) ||
-                        &project.ContainerOf(before.state.at(name)) !=
-                            &project.ContainerOf(service);
-    if (is_new) project.halfway.erase(name);
-    if (is_new) CheckReplacement(m, project, name, before.state, exit);
-    if (!change.services.contains(name) || (facts & kBlocking) != 0) continue;
-    const std::string deviation = CompareProcesses(m, project, name);
-    m.checks.WhenCalm("after exit status 0, all instances run", exit.began,
-                      deviation.empty(), deviation);
-    if (!before.state.contains(name)) {
-      CheckSpread(m, project.IdOf(name), exit.began);
-    } else if (before.steady.contains(name) && !IsOptional(name) &&
-               before.state.at(name).replicas > 0 && service.replicas > 0) {
-      CheckOutage(m, project.IdOf(name), exit);
-    }
-  }
+  CheckServices(m, project, before, change, facts, exit);
   return true;
 }
 

@@ -63,6 +63,13 @@ void UpgradeWithoutPrimary(Site& site) {
                 Fate::kAreRolledBack);
 }
 
+void UpgradeDbAndBreakWeb(Site& site) {
+  if (!IsSound(site)) return;
+  File file = Upgraded(site, "web", {.crashes = true});
+  file["db"] = Upgraded(site, "db", {.has_data = true}).at("db");
+  site.Deploy(file, Fate::kAreRolledBack);
+}
+
 void UpgradeAndPause(Site& site) {
   if (Serves(site))
     site.Deploy(
@@ -151,7 +158,8 @@ constexpr void (*kCommands[])(Site&) = {UpgradeWeb,
                                         RollBackToThird,
                                         LosePortToOtherProject,
                                         PushTwoCommits,
-                                        PushBrokenCommit};
+                                        PushBrokenCommit,
+                                        UpgradeDbAndBreakWeb};
 constexpr uint64_t kCommandCount = std::size(kCommands);
 
 constexpr const char* kCommandKnobs[] = {
@@ -182,6 +190,7 @@ void RunCommands(World& world, const Plan& plan) {
   Site site(world);
   site.Deploy(
       {{"api", {site.Define({.program = site.NewProgram()})}},
+       {"db", {site.Define({.program = site.NewProgram(), .has_data = true})}},
        {"web",
         {site.Define({.program = site.NewProgram(), .port = kFirstPort})}}});
   site.Deploy(Upgraded(site, "web", {.port = kSecondPort}));

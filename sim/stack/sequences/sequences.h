@@ -2,8 +2,8 @@
 // compares the exit status, the processes, the ports and the output of `mesos
 // history`, `projects` and `status` with sim/specification.
 //
-// Every sequence begins with a project of two services and three versions. The
-// knobs command-1 to command-12 choose among the commands in sequences.cc.
+// Every sequence begins with a project of three services and three versions.
+// The knobs command-1 to command-12 choose among the commands in sequences.cc.
 
 #ifndef QUORATE_SIM_STACK_SEQUENCES_SEQUENCES_H_
 #define QUORATE_SIM_STACK_SEQUENCES_SEQUENCES_H_
@@ -15,7 +15,7 @@
 
 namespace quorate::sim::stack {
 
-// Any 4,096 consecutive seeds give every sequence of three commands.
+// Any 4,913 consecutive seeds give every sequence of three commands.
 Plan EnumerateThreeCommands(uint64_t seed);
 Plan DrawTwelveCommands(uint64_t seed);
 

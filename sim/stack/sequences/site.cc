@@ -15,7 +15,12 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-constexpr const char* kSiteServices[] = {"api", "web"};
+constexpr const char* kSiteServices[] = {"api", "db", "web"};
+
+std::string ImageOfSite(const SiteRelease& release) {
+  return release.has_data ? absl::StrCat("registry.test/db:", release.program)
+                          : "registry.test/a:1";
+}
 
 std::vector<Words> RowsOf(const Exit& table) {
   std::vector<Words> rows;
@@ -62,9 +67,13 @@ Site::~Site() {
 
 specification::Definition Site::Define(const SiteRelease& release) {
   if (std::ranges::count(releases_, release) == 0) releases_.push_back(release);
-  return {static_cast<int>(std::ranges::find(releases_, release) -
-                           releases_.begin()),
-          release.port};
+  if (release.has_data)
+    stack.product.remote.images[ImageOfSite(release)].command =
+        absl::StrCat("sleep ", 1'000'000 + release.program);
+  return {.release = static_cast<int>(std::ranges::find(releases_, release) -
+                                      releases_.begin()),
+          .port = release.port,
+          .data_image = release.has_data ? release.program : 0};
 }
 
 SiteRelease Site::ReleaseOf(const std::string& service) const {
@@ -76,13 +85,13 @@ bool Site::Crashes(const std::string& service) const {
 }
 
 std::string Site::YamlOf(const specification::File& file) const {
-  std::string text = "services:";
+  std::string text = "volumes: {rows: {}}\nservices:";
   for (const auto& [name, entry] : file) {
     const SiteRelease& r = releases_[entry.definition.release];
     Words keys = {
         r.is_built ? absl::StrCat("build: {dockerfile_inline: 'sleep ",
                                   1'000'000 + r.program, "'}")
-                   : "image: registry.test/a:1",
+                   : "image: " + ImageOfSite(r),
         absl::StrCat("environment: {REVISION: ", r.program, "}"),
         absl::StrCat(
             "labels: {RELEASE: ", entry.definition.release,
@@ -90,9 +99,11 @@ std::string Site::YamlOf(const specification::File& file) const {
             r.finds_primary ? "" : ", QUORATE_DEPLOY_DEADLINE_SECONDS: 40",
             "}"),
         absl::StrCat("deploy: {replicas: ", entry.replicas,
-                     ", update_config: {order: start-first, monitor: 1s, "
-                     "failure_action: ",
+                     ", update_config: {order: ", r.has_data ? "stop" : "start",
+                     "-first, monitor: 1s, failure_action: ",
                      r.pauses_on_failure ? "pause}}" : "rollback}}")};
+    if (r.has_data) keys.emplace_back("volumes: ['rows:/data']");
+    if (name == "web") keys.emplace_back("depends_on: [db]");
     if (r.crashes) keys.emplace_back("command: [/bin/sh, -c, exit 1]");
     if (r.port != 0)
       keys.push_back(absl::StrCat("ports: ['", r.port, ":80'], ",

@@ -24,6 +24,7 @@ struct SiteRelease {
   bool crashes = false;
   bool pauses_on_failure = false;
   bool finds_primary = true;
+  bool has_data = false;  // Each such program has an image of its own.
 };
 
 class Site {

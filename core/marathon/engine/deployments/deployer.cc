@@ -8,11 +8,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
 #include "core/client/causes.h"
 #include "core/marathon/engine/deployments/definitions.h"
-#include "core/marathon/engine/deployments/first_starts.h"
 #include "core/marathon/engine/deployments/migrations.h"
 #include "core/marathon/engine/deployments/pinned_images.h"
 #include "core/marathon/engine/deployments/preconditions.h"
@@ -22,15 +20,12 @@
 #include "core/marathon/engine/modes/one_shots.h"
 #include "core/marathon/engine/verdict/holds.h"
 #include "core/marathon/engine/verdict/service_watch.h"
-#include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/planner/every_agent.h"
 #include "core/marathon/planner/plan.h"
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/encoding.h"
-#include "core/marathon/spec/id.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/policy.h"
-#include "core/marathon/spec/residency.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {
@@ -46,27 +41,6 @@ absl::Status NoSuchDeployment(const std::string& id) {
       absl::StrCat("DeploymentPlan ", id, " does not exist"));
 }
 
-// The ids in `change` whose volumes may hold data and would be destroyed by a
-// rollback. A definition that has yet to take effect has written none.
-std::vector<std::string> IdsWithNewData(const State& state,
-                                        const Change& change) {
-  std::vector<std::string> ids;
-  for (const auto& [id, spec] : change.specs) {
-    const RunSpecPtr& active = state.FindWorkload(id)->active;
-    if (!spec.after || !HasPersistentVolumes(*spec.after) || !active ||
-        SpecChange{active, spec.after}.Restarts())
-      continue;
-    const bool existed =
-        spec.before && HasPersistentVolumes(*spec.before) &&
-        VolumeLayout(*spec.before) == VolumeLayout(*spec.after);
-    if (!existed &&
-        std::ranges::any_of(state.ReservationsOf(id), &Reservation::has_data)) {
-      ids.push_back(id);
-    }
-  }
-  return ids;
-}
-
 // True if `step` scales or upgrades, or did so before a takeover emptied it.
 bool LaunchesInstances(const Step& step) {
   return step.empty() || step.front().type == Action::Type::kScale ||
@@ -77,25 +51,6 @@ bool AwaitsVerdict(const State& state, const DeploymentPlan& plan) {
   return std::ranges::any_of(plan.change->specs, [&](const auto& each) {
     return HoldsDeployment(state, *state.FindWorkload(each.first));
   });
-}
-
-// Returns a clause, or "". A closed port may also wait for the conversion of
-// another service's data.
-std::string ReasonAgainstRollback(const State& state, const Workload& workload,
-                                  const ServiceVerdict& verdict) {
-  const DeploymentPlan& plan = *LockingPlan(state, workload);
-  if (!plan.rollback_of.empty() || verdict.cause == ServiceCause::kRouteRefused)
-    return "";
-  if (verdict.state == ServiceVerdict::kUnknown)
-    return "the definition is not at fault";
-  for (const auto& [id, entry] : plan.change->specs) {
-    const Workload& writer = *state.FindWorkload(id);
-    if (entry.Restarts() && WritesToVolume(*entry.after) &&
-        !RunsOnce(*entry.after) &&
-        (!workload.deploying || writer.deploying || OwesProof(state, writer)))
-      return "a service may be converting its data";
-  }
-  return "";
 }
 
 bool IsComplete(const Workload& workload, const SpecChange& change,
@@ -119,25 +74,6 @@ bool IsComplete(const Workload& workload, const SpecChange& change,
   return HasConverged(instances, *workload.Target(), Mode::kMaintain);
 }
 
-// The removals that `plan` has left for after its other steps, and not begun.
-Change PendingRemovals(const State& state, const DeploymentPlan& plan) {
-  Change pending;
-  const auto& specs = plan.change->specs;
-  if (!plan.rollback_of.empty() ||
-      std::ranges::none_of(
-          specs, [](const auto& each) { return each.second.after != nullptr; }))
-    return pending;
-  for (const auto& [id, entry] : specs) {
-    const Workload* workload = state.FindWorkload(id);
-    if (entry.after || workload == nullptr || !workload->active) continue;
-    pending.specs[id] = entry;
-    for (const auto& [group, change] : plan.change->groups) {
-      if (!change.after && IsWithin(id, group)) pending.groups[group] = change;
-    }
-  }
-  return pending;
-}
-
 bool IsSameVersion(const RunSpecPtr& a, const RunSpecPtr& b) {
   return a && b ? a->version == b->version : a == b;
 }
@@ -152,20 +88,6 @@ bool ResumesUpgrade(const Workload& workload, const SpecChange& change) {
 }
 
 bool HoldsPorts() { return !Mutated(NamedBug("marathon.frees_ports_at_once")); }
-
-bool RollsBack(const RunSpec& spec) {
-  return FailurePolicyOf(spec).on_failure ==
-         FailurePolicy::OnFailure::kRollback;
-}
-
-// Makes the last failure of the new version the culprit. The host of a lost
-// task cannot be asked for its output.
-void BlameLastFailure(Workload& workload) {
-  const std::optional<TaskFailure>& last = workload.last_failure;
-  if (last && workload.active && last->version == workload.active->version &&
-      last->condition < Condition::kDropped)
-    workload.culprit = *last;
-}
 
 TaskFailure CulpritOf(const State& state, const DeploymentPlan& plan) {
   for (const auto& [id, change] : plan.change->specs) {
@@ -252,9 +174,37 @@ absl::StatusOr<Submitted> Deployer::SubmitAs(std::string id, const Edit& edit,
       state.FindOutcome(id) != nullptr)
     id = random_id;
   const auto stored = std::make_shared<const Change>(*std::move(change));
+  if (locks.size() == 1) {
+    Deployment& running = state.deployments.at(*locks.begin());
+    if (auto joined = JoinedBy(state, running, *stored, verify))
+      return Join(running, *std::move(joined), stored);
+  }
   const DeploymentPlan draft{.id = id, .change = stored, .verify = verify};
   return locks.empty() ? Start(stored, draft)
                        : StartForced(stored, draft, locks);
+}
+
+Submitted Deployer::Join(Deployment& running, Deployment joined,
+                         const ChangePtr& change) {
+  State& state = context_.state;
+  const DeploymentPlanPtr plan = joined.plan;
+  LOG(INFO) << "a change of " << change->specs.size()
+            << " services joins deployment " << plan->id;
+  for (const auto& [id, entry] : change->specs) {
+    Workload& workload = state.WorkloadFor(id);
+    if (workload.canary && workload.canary->phase != Canary::Phase::kPromoted)
+      canaries_.End(workload);
+  }
+  last_version_ = std::max(last_version_, change->version);
+  if (HoldsPorts()) state.catalog.ReleasePorts(*running.plan->change);
+  ApplyChange(context_, change);
+  context_.Emit({.type = Type::kGroupChangeSuccess,
+                 .plan = std::make_shared<const DeploymentPlan>(
+                     DeploymentPlan{.id = plan->id, .change = change})});
+  running = std::move(joined);
+  progress_.erase(plan->id);
+  Continue(running);
+  return {.deployment_id = plan->id, .change = change};
 }
 
 Submitted Deployer::StartForced(const ChangePtr& change, DeploymentPlan draft,
@@ -298,13 +248,15 @@ Submitted Deployer::StartForced(const ChangePtr& change, DeploymentPlan draft,
   for (const Deployment& rest : remainders)
     state.deployments[rest.plan->id] = rest;
   for (const auto& [lock, ids] : successors) ReplaceAwaited(lock, ids);
-  for (const Deployment& rest : remainders) {
-    Deployment& deployment = state.deployments.at(rest.plan->id);
-    context_.journal.Save(*deployment.plan);
-    Track(deployment, kTimeAfterFailover);
-    RunSteps(deployment);
-  }
+  for (const Deployment& rest : remainders)
+    Continue(state.deployments.at(rest.plan->id));
   return {.deployment_id = draft.id, .change = change};
+}
+
+void Deployer::Continue(Deployment& deployment) {
+  context_.journal.Save(*deployment.plan);
+  Track(deployment, kTimeAfterFailover);
+  RunSteps(deployment);
 }
 
 void Deployer::ReplaceAwaited(const std::string& id,
@@ -330,7 +282,8 @@ absl::StatusOr<Submitted> Deployer::RollBack(const std::string& id) {
   if (!progress_.contains(id)) return NoSuchDeployment(id);
   RETURN_IF_ERROR(
       CheckReversible(context_.state, *context_.state.deployments.at(id).plan));
-  return Reverse(id, Result::kCancelled, "It was rolled back by a request.");
+  return Reverse(id, Result::kCancelled, "It was rolled back by a request.",
+                 {*context_.state.deployments.at(id).plan->change});
 }
 
 Submitted Deployer::Start(const ChangePtr& change, DeploymentPlan draft) {
@@ -364,37 +317,6 @@ void Deployer::Track(const Deployment& deployment, io::Duration least_time) {
   StartDeadlines(deployment, least_time);
 }
 
-void Deployer::OnExpired(Workload& workload, const ServiceVerdict& verdict) {
-  const State& state = context_.state;
-  const DeploymentPlan& plan = *LockingPlan(state, workload);
-  const RunSpec& spec = *workload.active;
-  const bool rolls_back = RollsBack(spec) && plan.rollback_of.empty();
-  if (verdict.text.empty()) {
-    BlameLastFailure(workload);
-    return Fail(
-        std::string(plan.id), {client::kUnfinishedCode, "app=" + workload.id},
-        absl::StrCat(workload.id, " has not settled in time (",
-                     kDeployDeadlineLabel,
-                     "): ", WaitReason(state, workload, context_.clock.Now())),
-        rolls_back);
-  }
-  if (const Instance* culprit = state.FindByTask(verdict.task_id))
-    workload.culprit = {.task_id = verdict.task_id,
-                        .agent_id = culprit->agent->id};
-  const std::string reason =
-      absl::StrCat(workload.id, ": ", verdict.text,
-                   verdict.remedy.empty() ? "" : "; ", verdict.remedy);
-  const std::string against = ReasonAgainstRollback(state, workload, verdict);
-  const client::Causes codes = CausesOf(workload, verdict.cause);
-  if (against.empty())
-    return Fail(std::string(plan.id), codes, reason, rolls_back);
-  progress_.at(plan.id).codes = codes;
-  // Fail would still roll back if a migration is pending.
-  ++counters_.failed;
-  Abandon(std::string(plan.id), Result::kFailed,
-          absl::StrCat(reason, "; nothing is rolled back, because ", against));
-}
-
 void Deployer::StartDeadlines(const Deployment& deployment,
                               io::Duration least_time) {
   const DeploymentPlan& plan = *deployment.plan;
@@ -424,7 +346,7 @@ void Deployer::StartDeadlines(const Deployment& deployment,
       progress.deadlines[action.id].Start(
           context_.clock,
           std::min(*deadline, std::max(*deadline - elapsed, least_time)),
-          [this, id = plan.id, spec] { OnDeadline(id, *spec); });
+          [this, spec] { OnDeadline(*spec); });
     }
   }
 }
@@ -511,37 +433,13 @@ void Deployer::OnEvaluated(Workload& workload) {
   Deployment& deployment =
       context_.state.deployments.at(workload.deployment_id);
   const DeploymentPlanPtr plan = deployment.plan;
-  if (!workload.rejection.empty()) {
-    return Fail(plan->id, CausesOf(workload),
-                absl::StrCat(workload.id, ": ", workload.rejection),
-                RollsBack(*workload.active));
-  }
-  if (const DeploymentOutcome* failed = FailedAwaited(context_.state, *plan)) {
-    return Fail(
-        plan->id, {client::kSupersededCode},
-        absl::StrCat("deployment ", failed->id,
-                     ", which took over one of its steps, did not succeed"),
-        /*roll_back=*/true);
-  }
+  if (FailIfAtFault(workload)) return;
   if (!workload.deploying) {
     if (progress_.at(plan->id).started) Advance(deployment);
     return;
   }
   const SpecChange& change = plan->change->specs.at(workload.id);
   const bool is_one_shot = IsUnfinishedOneShot(workload);
-  if (workload.suspended && (!is_one_shot || plan->rollback_of.empty())) {
-    // A user who sets just QUORATE_MAX_FAILURES expects to find the app
-    // suspended, and not rolled back.
-    const RunSpec& spec = *workload.active;
-    const UpgradePolicy policy = UpgradePolicyOf(spec);
-    const bool asked =
-        workload.verifying || policy.deadline_seconds ||
-        policy.on_failure != UpgradePolicy::OnFailure::kUnspecified;
-    BlameLastFailure(workload);
-    return Fail(plan->id, CausesOf(workload),
-                absl::StrCat(workload.id, ": ", workload.last_failure->message),
-                asked && RollsBack(spec) && plan->rollback_of.empty());
-  }
   if (workload.AwaitsPromotion()) return canaries_.OnEvaluated(workload);
   if (!IsComplete(workload, change, context_.clock.WallNow())) return;
   if (change.after && RunsOnEveryAgent(*change.after)) {
@@ -557,141 +455,6 @@ void Deployer::OnEvaluated(Workload& workload) {
   progress.deadlines.erase(workload.id);
   progress.unfinished.erase(workload.id);
   Advance(deployment);
-}
-
-void Deployer::OnDeadline(const std::string& id, const RunSpec& spec) {
-  Workload& workload = context_.state.WorkloadFor(spec.id);
-  const std::string reason = absl::StrCat(
-      spec.id, " was not deployed within ",
-      UpgradePolicyOf(spec).deadline_seconds.value_or(0), " s (",
-      kDeployDeadlineLabel,
-      "): ", WaitReason(context_.state, workload, context_.clock.Now()));
-  if (!IsUnfinishedOneShot(workload)) BlameLastFailure(workload);
-  Fail(std::string(id), {client::kUnfinishedCode, "app=" + spec.id}, reason,
-       RollsBack(spec));
-}
-
-void Deployer::FailFirstDeployment(const std::string& id, std::string reason) {
-  const State& state = context_.state;
-  Change unstarted = *state.deployments.at(id).plan->change;
-  const std::vector<std::string> spared = ServicesToSpare(state, unstarted);
-  for (const std::string& each : spared) unstarted.specs.erase(each);
-  if (!spared.empty())
-    absl::StrAppend(&reason, "; nothing was stopped, and these stay deployed: ",
-                    absl::StrJoin(spared, ", "));
-  const absl::StatusOr<Change> undo =
-      Revert(state.catalog, unstarted, NextVersion());
-  if (!undo.ok()) return Abandon(id, Result::kFailed, reason);
-  if (!undo->specs.empty())
-    ApplyChange(context_, std::make_shared<const Change>(*undo));
-  End(id, Result::kFailed, reason);
-}
-
-void Deployer::Fail(const std::string& id, std::vector<std::string> codes,
-                    const std::string& reason, bool roll_back) {
-  progress_.at(id).codes = std::move(codes);
-  ++counters_.failed;
-  if (!roll_back && PendingMigrationsOf(context_.state,
-                                        *context_.state.deployments.at(id).plan)
-                        .empty())
-    return Abandon(id, Result::kFailed, reason);
-  const ChangePtr change = context_.state.deployments.at(id).plan->change;
-  const std::vector<std::string> kept = IdsWithNewData(context_.state, *change);
-  if (kept.empty() && IsFirstDeployment(*change))
-    return FailFirstDeployment(id, reason);
-  std::string text = reason;
-  if (!kept.empty()) {
-    absl::StrAppend(&text,
-                    "; these have data in new persistent volumes, and "
-                    "stay until they are deployed again or deleted: ",
-                    absl::StrJoin(kept, ", "));
-  }
-  if (kept.size() == change->specs.size())
-    return End(id, Result::kFailed, text);
-  const absl::Status reversed = Reverse(id, Result::kFailed, text).status();
-  if (reversed.ok()) return;
-  Abandon(id, Result::kFailed,
-          absl::StrCat(text, "; later changes prevent a rollback: ",
-                       reversed.message()));
-}
-
-absl::StatusOr<Submitted> Deployer::Reverse(const std::string& id,
-                                            Result result,
-                                            const std::string& reason) {
-  const DeploymentPlanPtr plan = context_.state.deployments.at(id).plan;
-  Change undone = *plan->change;
-  std::string text = reason;
-  // Only a request may destroy data.
-  if (result == Result::kFailed) {
-    for (const std::string& kept : IdsWithNewData(context_.state, undone))
-      undone.specs.erase(kept);
-    for (const std::string& spared : ServicesToSpare(context_.state, undone)) {
-      Change rest = undone;
-      rest.specs.erase(spared);
-      if (!Revert(context_.state.catalog, rest, NextVersion()).ok()) continue;
-      undone = std::move(rest);
-      absl::StrAppend(&text, "; ", spared, " has new data, and keeps running");
-    }
-  }
-  absl::StatusOr<Change> change =
-      Revert(context_.state.catalog, undone, NextVersion());
-  // Without a rollback, the definitions of the later steps would take effect.
-  if (!change.ok() && result == Result::kFailed) {
-    const RevertiblePart part =
-        FindRevertiblePart(context_.state.catalog, undone, NextVersion());
-    absl::StrAppend(&text, "; later changes keep the rollback from restoring ",
-                    absl::StrJoin(part.lost, " and "), ": ",
-                    change.status().message());
-    change = Revert(context_.state.catalog, part.change, NextVersion());
-  }
-  if (!change.ok()) return change.status();
-  const std::string rollback_id = context_.random.Uuid();
-  End(plan->id, result, text, rollback_id);
-  const auto stored = std::make_shared<const Change>(*std::move(change));
-  return Start(stored,
-               {.id = rollback_id, .change = stored, .rollback_of = plan->id});
-}
-
-std::string Deployer::WithdrawWaiting(const std::string& id) {
-  const State& state = context_.state;
-  const auto depends = [&](const auto& other) {
-    return other.second.plan->awaited.contains(id) &&
-           !WaitingDefinitions(state, *other.second.plan).specs.empty();
-  };
-  while (true) {
-    const auto other = std::ranges::find_if(state.deployments, depends);
-    if (other == state.deployments.end()) break;
-    Abandon(
-        std::string(other->first), Result::kCancelled,
-        absl::StrCat("It waited for deployment ", id, ", which was ended."));
-  }
-  const Change waiting =
-      WaitingDefinitions(state, *state.deployments.at(id).plan);
-  if (waiting.specs.empty()) return "";
-  const RevertiblePart part =
-      FindRevertiblePart(state.catalog, waiting, NextVersion());
-  const absl::StatusOr<Change> undo =
-      Revert(state.catalog, part.change, NextVersion());
-  if (undo.ok()) ApplyChange(context_, std::make_shared<const Change>(*undo));
-  return absl::StrCat(" (the definitions that waited for a one-shot app ",
-                      undo.ok() ? "are withdrawn" : "cannot be withdrawn: ",
-                      undo.status().message(), ")");
-}
-
-void Deployer::Abandon(const std::string& id, Result result,
-                       std::string reason) {
-  State& state = context_.state;
-  absl::StrAppend(&reason, WithdrawWaiting(id));
-  const Change pending = PendingRemovals(state, *state.deployments.at(id).plan);
-  if (!pending.specs.empty()) {
-    const absl::StatusOr<Change> undo =
-        Revert(state.catalog, pending, NextVersion());
-    if (undo.ok()) ApplyChange(context_, std::make_shared<const Change>(*undo));
-    absl::StrAppend(&reason, " (the apps and pods that it omits ",
-                    undo.ok() ? "are kept" : "cannot be kept: ",
-                    undo.status().message(), ")");
-  }
-  End(id, result, reason);
 }
 
 void Deployer::End(const std::string& id, Result result,

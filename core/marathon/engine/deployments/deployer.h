@@ -28,6 +28,7 @@
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/deployments/canaries.h"
 #include "core/marathon/engine/deployments/name_servers.h"
+#include "core/marathon/engine/deployments/rollback_scope.h"
 #include "core/marathon/engine/engine.h"
 #include "io/clock.h"
 
@@ -98,11 +99,14 @@ class Deployer {
   // Applies `change` to the catalog and carries out `draft`, whose steps it
   // fills in.
   Submitted Start(const ChangePtr& change, DeploymentPlan draft);
-  // Withdraws the services that have not started, and stops nothing.
-  void FailFirstDeployment(const std::string& id, std::string reason);
+  // Applies `change`, and lets `running` go on as `joined`.
+  Submitted Join(Deployment& running, Deployment joined,
+                 const ChangePtr& change);
   // Like Start, for a change of ids that the deployments `locks` hold.
   Submitted StartForced(const ChangePtr& change, DeploymentPlan draft,
                         const std::set<std::string>& locks);
+  // Stores a deployment that others have begun, and starts its step again.
+  void Continue(Deployment& deployment);
   // Makes the deployments that await `id` await `successors` instead.
   void ReplaceAwaited(const std::string& id,
                       const std::set<std::string>& successors);
@@ -120,17 +124,31 @@ class Deployer {
   void Advance(Deployment& deployment);
   void AdvanceAfter(const std::string& id, io::Duration delay);
 
-  void OnDeadline(const std::string& id, const RunSpec& spec);
+  // Returns true if it has ended the deployment that locks `workload`.
+  bool FailIfAtFault(Workload& workload);
+  void OnDeadline(const RunSpec& spec);
+  // Withdraws the services that have not started, and stops nothing.
+  void FailFirstDeployment(const std::string& id, std::string reason);
+  // Undoes a rollback for `workload`, and continues it for the others.
+  void ReturnToNewerImage(Workload& workload);
   // Ends a deployment without a rollback, and without the stops that it has not
   // begun.
   void Abandon(const std::string& id, Result result, std::string reason);
   // Reverts the definitions that wait for a migration of the deployment `id`,
   // and returns a remark on that, which may be empty.
   std::string WithdrawWaiting(const std::string& id);
-  void Fail(const std::string& id, std::vector<std::string> codes,
+  void Fail(const Workload& culprit, std::vector<std::string> codes,
             const std::string& reason, bool roll_back);
+  // `culprit` is empty if the fault lies with no member of the deployment.
+  void Fail(const std::string& id, const std::string& culprit,
+            std::vector<std::string> codes, const std::string& reason,
+            bool roll_back);
+  void ReverseOrAbandon(const std::string& id, const std::string& reason,
+                        const RollbackScope& scope);
+  // The result is empty if `scope` undoes nothing.
   absl::StatusOr<Submitted> Reverse(const std::string& id, Result result,
-                                    const std::string& reason);
+                                    std::string reason,
+                                    const RollbackScope& scope);
   // Unlocks the workloads and records the outcome.
   void End(const std::string& id, Result result, const std::string& reason,
            const std::string& rollback_id = "");

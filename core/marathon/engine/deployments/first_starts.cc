@@ -1,6 +1,7 @@
 #include "core/marathon/engine/deployments/first_starts.h"
 
 #include <algorithm>
+#include <chrono>
 
 #include "core/marathon/engine/verdict/verdict.h"
 #include "core/marathon/spec/encoding.h"
@@ -12,9 +13,47 @@
 namespace quorate::marathon {
 namespace {
 
-bool IsFirstStart(const SpecChange& entry) {
+// A service without a health check or a declared port gives no other sign that
+// it is ready.
+constexpr io::Duration kHeadStartOfNeighbour = std::chrono::seconds(20);
+
+bool StartsFromNothing(const SpecChange& entry) {
   return entry.after && PoliciesOf(*entry.after).has_time_to_settle &&
          (!entry.before || entry.before->instances == 0);
+}
+
+bool IsRevised(const SpecChange& entry) {
+  return entry.before && ConfigDiffers(*entry.before, *entry.after);
+}
+
+bool CanReturn(const State& state, const SpecChange& entry) {
+  return IsRevised(entry) && RevisionHasWorked(state, *entry.before);
+}
+
+bool IsFirstStart(const State& state, const SpecChange& entry) {
+  return StartsFromNothing(entry) && !CanReturn(state, entry);
+}
+
+io::WallTime LatestProcessStart(const Workload& workload) {
+  io::WallTime latest = workload.active->version;
+  for (const auto& [id, each] : workload.instances.all()) {
+    const Task& task = each.tasks.front();
+    if (workload.instances.IsCurrent(each))
+      latest = std::max(latest, task.process.restarted_at.value_or(
+                                    task.started_at.value_or(latest)));
+  }
+  return latest;
+}
+
+// Files often omit a dependency. Two services of one broken release must not
+// excuse each other, though, so an upgraded one counts only if it has data.
+bool MayNeed(const RunSpec& spec, const SpecChange& other) {
+  if (!other.after || other.after->id == spec.id || RunsOnce(*other.after) ||
+      other.after->instances == 0 ||
+      std::ranges::count(other.after->dependencies, spec.id) > 0)
+    return false;
+  return std::ranges::count(spec.dependencies, other.after->id) > 0 ||
+         WritesToVolume(*other.after) || !IsRevised(other);
 }
 
 // True if a rollback gives one of the volumes or host ports of `spec` back to
@@ -37,22 +76,45 @@ bool TakesOverFromAnother(const RunSpec& spec, const Change& change) {
 
 }  // namespace
 
-bool IsFirstDeployment(const Change& change) {
-  return std::ranges::all_of(
-      change.specs, [](const auto& each) { return IsFirstStart(each.second); });
+bool RevisionHasWorked(const State& state, const RunSpec& spec) {
+  const RevisionTree& tree = state.revisions.at(spec.id);
+  const Revision* revision = tree.Find(tree.RevisionAt(spec.version));
+  return revision != nullptr && revision->outcome == Revision::Outcome::kWorked;
+}
+
+bool IsFirstDeployment(const State& state, const Change& change) {
+  return std::ranges::all_of(change.specs, [&](const auto& each) {
+    return IsFirstStart(state, each.second);
+  });
 }
 
 bool MayCrashAtStart(const Change& change, const SpecChange& entry) {
-  return IsFirstStart(entry) || (change.specs.size() > 1 && entry.Restarts() &&
-                                 PoliciesOf(*entry.after).has_time_to_settle &&
-                                 !ConfigDiffers(*entry.before, *entry.after));
+  return StartsFromNothing(entry) ||
+         (change.specs.size() > 1 && entry.Restarts() &&
+          PoliciesOf(*entry.after).has_time_to_settle &&
+          !ConfigDiffers(*entry.before, *entry.after));
+}
+
+bool MayLackNeighbour(const State& state, const Workload& workload) {
+  const Change& change =
+      *state.deployments.at(workload.deployment_id).plan->change;
+  const io::WallTime began = LatestProcessStart(workload);
+  return std::ranges::any_of(change.specs, [&](const auto& each) {
+    const Workload& other = *state.FindWorkload(each.first);
+    return MayNeed(*workload.active, each.second) && other.active &&
+           other.active->version == each.second.after->version &&
+           (other.deploying || other.service_record.unproven ||
+            began < LatestProcessStart(other) + kHeadStartOfNeighbour);
+  });
 }
 
 bool IsInFirstStart(const State& state, const Workload& workload) {
   if (!workload.verifying) return false;
   const Change& change =
       *state.deployments.at(workload.deployment_id).plan->change;
-  return MayCrashAtStart(change, change.specs.at(workload.id)) &&
+  const SpecChange& entry = change.specs.at(workload.id);
+  return MayCrashAtStart(change, entry) &&
+         (!CanReturn(state, entry) || MayLackNeighbour(state, workload)) &&
          std::ranges::all_of(change.specs, [](const auto& each) {
            return each.second.after != nullptr;
          });
@@ -70,13 +132,13 @@ bool MayBeLaunchedAgain(const State& state, const Workload& workload,
 
 std::vector<std::string> ServicesToSpare(const State& state,
                                          const Change& change) {
-  const bool is_first = IsFirstDeployment(change);
+  const bool is_first = IsFirstDeployment(state, change);
   std::vector<std::string> ids;
   for (const auto& [id, entry] : change.specs) {
     const Workload& workload = *state.FindWorkload(id);
     // The instances of a service that was being deleted say nothing about the
     // definition that has brought it back.
-    if (!IsFirstStart(entry) || !workload.active ||
+    if (!IsFirstStart(state, entry) || !workload.active ||
         workload.active->last_config_change_at !=
             entry.after->last_config_change_at ||
         (workload.instances.Live(Config::kCurrent) == 0 &&

@@ -1,6 +1,7 @@
-// The start of a Compose service that had no instances is not an upgrade. The
-// service may crash until its database is up, and there is no earlier version
-// to return to. So its deployment waits, and a failure leaves it running.
+// The start of a Compose service that had no instances may race with those of
+// its neighbours, so it may crash until its database is up, and its deployment
+// waits. A failure leaves it running, unless it was stopped with another
+// definition that has worked: that start is also an upgrade.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_FIRST_STARTS_H_
 #define QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_FIRST_STARTS_H_
@@ -12,11 +13,17 @@
 
 namespace quorate::marathon {
 
-// True if `change` only starts services.
-bool IsFirstDeployment(const Change& change);
+// Whether the revision of the stored definition `spec` was seen to serve.
+bool RevisionHasWorked(const State& state, const RunSpec& spec);
+
+// True if `change` only starts services that have nothing to return to.
+bool IsFirstDeployment(const State& state, const Change& change);
 // Services that restart together race each other as they do at their first
 // start.
 bool MayCrashAtStart(const Change& change, const SpecChange& entry);
+// Whether the latest process of `workload` began too soon to rely on another
+// service of its deployment, so that its crash proves nothing.
+bool MayLackNeighbour(const State& state, const Workload& workload);
 // False if the deployment removes anything, since a new service may then be an
 // old one under another name.
 bool IsInFirstStart(const State& state, const Workload& workload);

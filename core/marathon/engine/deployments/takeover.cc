@@ -1,11 +1,15 @@
 #include "core/marathon/engine/deployments/takeover.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "core/base/mutation.h"
 #include "core/marathon/engine/deployments/canaries.h"
 #include "core/marathon/engine/deployments/migrations.h"
+#include "core/marathon/engine/projects/project.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/service_policies.h"
 
 namespace quorate::marathon {
 namespace {
@@ -89,6 +93,50 @@ void TakeOverMigrations(const State& state, const Change& forced,
   }
 }
 
+bool MayJoin(const State& state, const DeploymentPlan& plan,
+             const Change& forced, bool verify) {
+  if (!plan.rollback_of.empty() || forced.declares_replicas ||
+      !forced.restored_revisions.empty())
+    return false;
+  bool meets_revision = false;
+  for (const auto& [id, entry] : forced.specs) {
+    if (!entry.before || !entry.after || RunsOnce(*entry.after) ||
+        !PoliciesOf(*entry.after).joins_project ||
+        ConfigDiffers(*entry.before, *entry.after))
+      return false;
+    // With a restart that is not verified, the user ends the verification.
+    if (entry.Restarts() && plan.verify && !verify) return false;
+    // The stop of a whole project needs its own order, and ends the upgrade.
+    if (entry.after->instances == 0 &&
+        (forced.specs.size() > 1 || plan.change->specs.size() == 1))
+      return false;
+    const auto own = plan.change->specs.find(id);
+    meets_revision |= own != plan.change->specs.end() &&
+                      (!own->second.before ||
+                       ConfigDiffers(*own->second.before, *entry.before));
+  }
+  return meets_revision &&
+         PlanTakeover(state, forced, verify).abandoned.specs.empty();
+}
+
+// A rollback keeps the new number of instances, unless the upgrade itself has
+// changed that number. The stable instances beside canaries always follow it.
+SpecChange Extended(const Workload& workload, SpecChange upgrade,
+                    const SpecChange& forced) {
+  const int count = forced.after->instances;
+  const bool awaits_promotion =
+      workload.canary && workload.canary->phase != Canary::Phase::kPromoted;
+  if (upgrade.before && count != forced.before->instances &&
+      (awaits_promotion ||
+       upgrade.before->instances == forced.before->instances)) {
+    RunSpec earlier = *ScaledTo(upgrade.before, count);
+    earlier.last_scaling_at = forced.after->version;
+    upgrade.before = std::make_shared<const RunSpec>(std::move(earlier));
+  }
+  upgrade.after = forced.after;
+  return upgrade;
+}
+
 }  // namespace
 
 bool HasOutdatedInstances(const Workload& workload) {
@@ -121,6 +169,35 @@ Takeover PlanTakeover(const State& state, const Change& forced, bool verify) {
   }
   TakeOverMigrations(state, forced, takeover);
   return takeover;
+}
+
+std::optional<Deployment> JoinedBy(const State& state,
+                                   const Deployment& running,
+                                   const Change& forced, bool verify) {
+  if (!MayJoin(state, *running.plan, forced, verify)) return std::nullopt;
+  DeploymentPlan plan = *running.plan;
+  Change change = *plan.change;
+  for (Step& step : plan.steps) {
+    std::erase_if(step, [&](const Action& action) {
+      return forced.specs.contains(action.id);
+    });
+  }
+  Step& current = plan.steps[running.step];
+  for (const auto& [id, entry] : forced.specs) {
+    const auto [own, is_new] = change.specs.try_emplace(id, entry);
+    if (!is_new)
+      own->second = Extended(*state.FindWorkload(id), own->second, entry);
+    current.push_back(
+        {own->second.Restarts() ? Action::Type::kRestart : Action::Type::kScale,
+         id});
+  }
+  std::ranges::sort(current, {}, &Action::id);
+  const size_t emptied =
+      std::count(plan.steps.begin(), plan.steps.begin() + running.step, Step());
+  std::erase(plan.steps, Step());
+  plan.change = std::make_shared<const Change>(std::move(change));
+  return Deployment{std::make_shared<const DeploymentPlan>(std::move(plan)),
+                    running.step - emptied};
 }
 
 std::optional<Deployment> RemainderOf(const State& state,

@@ -1,6 +1,9 @@
 // How a forced change divides a running deployment. It takes over the apps and
 // pods that it changes, and a new deployment continues with the others.
 //
+// Scaling and restarting make no revision, and so divide no upgrade of a
+// project. They join it, so that its rollback still covers all its services.
+//
 // A change that is forced during a canary's hold starts from the old
 // definition, so that its rollback skips the version that was never promoted.
 
@@ -33,6 +36,12 @@ struct Takeover {
 
 // `forced` has not been applied yet.
 Takeover PlanTakeover(const State& state, const Change& forced, bool verify);
+
+// `running` with the actions of `forced` in its current step. No value if
+// `forced`, which has not been applied yet, must take its ids over instead.
+std::optional<Deployment> JoinedBy(const State& state,
+                                   const Deployment& running,
+                                   const Change& forced, bool verify);
 
 // `running` without the ids of `forced`, as the deployment `id`. Its current
 // step may be empty. No value if it has nothing left to do.
