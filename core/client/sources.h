@@ -67,8 +67,6 @@ struct Source : SourceSettings {
   // These are for the follower.
   int64_t hook_calls = 0;
   std::string known_hosts;
-  std::string submodules;
-  bool needs_submodules = false;
   std::string principal;
   std::string follower_version;
   bool builds = false;
@@ -109,8 +107,6 @@ struct Source : SourceSettings {
     in.Optional("hookUrl", hook_url);
     in.Optional("hookCalls", hook_calls);
     in.Optional("knownHosts", known_hosts);
-    in.Optional("submodules", submodules);
-    in.Optional("needsSubmodules", needs_submodules);
     in.Optional("principal", principal);
     in.Optional("followerVersion", follower_version);
     in.Optional("builds", builds);

@@ -215,14 +215,18 @@ SCENARIO(Commits, ThatTheClusterHasNotSeenYieldToARollbackToo) {
 
 SCENARIO(Commits, AreHeldUntilTheProjectStarts) {
   FollowedStall s(world);
-  s.Does("stop stall", "'mesos follow stall --pause' holds commits");
-  s.Does("follow stall --pause", "commits are held");
+  s.Does("stop stall", "commits wait for 'mesos start'");
   s.Push();
   world.RunFor(3min);
   s.Does("follow stall", "commit c2 waits");
   EXPECT_NOW(ReleasesOfWeb(s).empty());
   s.Does("start stall", "commits go on after this start");
   EXPECT_SOON(ReleasesOfWeb(s) == "2", 3min);
+  world.RunFor(1min);
+  s.Does("follow stall --pause", "commits are held");
+  s.Push();
+  world.RunFor(3min);
+  EXPECT_NOW(ReleasesOfWeb(s) == "2");
 }
 
 }  // namespace

@@ -50,7 +50,7 @@ SCENARIO(Lookups, AnUnusableImageStopsNothing) {
   s.Push("two", "2").architecture = "arm64";
   s.Expect("deploy /shop", 1, "is for linux/arm64");
   s.remote.registry_error = absl::UnavailableError("connection refused");
-  s.Expect("deploy /shop --dry-run", 0, "is not resolved");
+  s.Expect("deploy /shop --dry-run", 1, "cannot reach the registry");
   s.Expect("deploy /shop", 1, "cannot reach the registry");
   EXPECT_NOW(s.c.Starts("/shop/db").size() == 1 && s.c.Count("/shop/db") == 1);
   s.Write(LookupSetup::Service("db", "environment: [A=1]"));
@@ -140,31 +140,11 @@ SCENARIO(Lookups, AServiceFollowsASharedPathToTheHostsThatHaveMountedIt) {
   EXPECT_NOW(s.c.Starts("/other/a").empty());
 }
 
-SCENARIO(Lookups, APlanNamesTheUploadThatAnInstanceHasChanged) {
+SCENARIO(Lookups, APlanNamesANewVolumeWithItsServicesName) {
   LookupSetup s(world);
-  s.mesos.files["/shop/state"] = "first";
-  s.Write(LookupSetup::Service("a", "volumes: ['./state:/state']"));
-  s.Expect("deploy /shop");
-  s.mesos.files["/shop/state"] = "second";
-  const auto is_named = [&] {
-    s.Expect("deploy /shop --dry-run");
-    world.RunFor(10s);
-    s.Expect("deploy /shop --dry-run");
-    world.RunFor(10s);
-    return absl::StrContains(s.mesos.Run("deploy /shop --dry-run").output,
-                             "--import=FILE");
-  };
-  EXPECT_NOW(!is_named());
-  sim::ProcessDisk disk =
-      LookupSetup::DiskOf(*s.c.Running("/shop/a")[0]->agent);
-  const std::string uploads = "/var/lib/mesos/provisioner/written";
-  const auto containers = disk.List(uploads);
-  REQUIRE_NOW(containers.ok() && containers->size() == 1);
-  REQUIRE_NOW(
-      disk.WriteFileDurably(
-              absl::StrCat(uploads, "/", containers->front(), "/0"), "own")
-          .ok());
-  EXPECT_NOW(is_named());
+  s.Write(LookupSetup::Service("db", "volumes: ['db:/data']") +
+          "volumes: {db: {}}");
+  s.Expect("deploy /shop --dry-run", 0, "The volume /shop/db is new");
 }
 
 SCENARIO(Lookups, EqualUploadsAreStoredOnceAndADryRunChecksTheRoom) {

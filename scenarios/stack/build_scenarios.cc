@@ -3,6 +3,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/cli/compose/translate.h"
 #include "core/json/copy.h"
 #include "scenarios/scenario.h"
 #include "scenarios/stack/built_blog.h"
@@ -18,7 +19,6 @@ SCENARIO(BuiltImages, ReachEveryMasterAndStayWhileARollbackNeedsThem) {
   s.stack.product.cluster.AwaitLeaderOtherThan(away, 60s);
   world.RunFor(30s);
   s.Expect(s.Deploy(2), "send 1 of 2 layers");
-  s.Expect(s.Deploy(3, "--dry-run"), "cannot tell whether the sources");
   s.stack.product.remote.built[away.ip()].clear();
   away.Restart();
   world.RunFor(150s);
@@ -51,6 +51,38 @@ SCENARIO(BuiltImages, AreFoundByTheirSourcesAfterAFailover) {
   s.Expect(s.Deploy(1), "reuse built.internal/blog/web");
   s.Expect(s.Deploy(1, "--pull"), "build and push");
   s.Expect(s.Deploy(2), "build and push");
+}
+
+SCENARIO(BuiltImages, AreComparedWithTheirSourcesInADryRun) {
+  BuiltBlog s(world);
+  s.Deploy(1);
+  s.Expect(s.Deploy(1, "--dry-run"), "nothing to change");
+  s.Expect(s.Deploy(2, "--dry-run"), "/container/docker/image");
+  const std::string unknown = s.Deploy(1, "--dry-run --pull");
+  s.Expect(unknown, "assumes that this image changes");
+  s.Expect(unknown, "/container/docker/image");
+  world.RunFor(10s);
+  s.Expect(s.Copies(), "111");
+}
+
+SCENARIO(BuiltImages, GetNoStrangersBaseInPlaceOfTheRegistrys) {
+  BuiltBlog s(world);
+  s.stack.mesos.default_registry = "registry.test";
+  s.stack.mesos.files["/blog/compose.yaml"] =
+      "services: {web: {build: {dockerfile_inline: 'FROM acme/base:1'}}}";
+  std::string base;  // That of the last attempt.
+  s.stack.mesos.before_build = [&](const cli::compose::Build& build) {
+    base = "the builder's choice";
+    for (const std::string& flag : build.flags) {
+      if (flag.starts_with("--build-context=")) base = flag;
+    }
+    return absl::UnknownError("cannot reach registry.test");
+  };
+  s.Expect(s.Run("deploy /blog", false), "name the base's registry in FROM");
+  s.Expect(base, "docker-image://registry.test/acme/base:1");
+  s.stack.product.remote.images["registry.test/acme/base:1"].command = "true";
+  s.Run("deploy /blog", false);
+  s.Expect(base, "docker-image://acme/base@sha256:");
 }
 
 SCENARIO(BuiltImages, FitTheArchitectureOfTheHosts) {
@@ -119,7 +151,7 @@ SCENARIO(BuiltImages, AreNotGuessedFromTheNameOfAPulledOne) {
   deploy(by_digest->first, "");
   s.Expect(deploy(name + ":latest", "--dry-run"), "is pulled, and not built");
   deploy(name + ":latest", "--build");
-  s.Expect(deploy(name + ":latest", "--dry-run"), "would build and push built");
+  s.Expect(deploy(name + ":latest", "--dry-run"), "would reuse built");
   s.Run("rollback blog");
   s.Expect(deploy(name + ":latest", "--dry-run"), "would build and push built");
 }

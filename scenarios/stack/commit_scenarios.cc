@@ -118,14 +118,27 @@ SCENARIO(Commits, RepeatNoStepAfterAFailover) {
   s.Expect(builds, "1110");
 }
 
-SCENARIO(Commits, NeedTheSubmodulesThatAnEarlierFollowerHasFetched) {
+SCENARIO(Commits, NeedTheSubmodulesThatTheyMount) {
   FollowedBlog s(world);
-  s.git.CrashFollowers();
-  s.Push({.compose = GitServer::ComposeOf(2),
-          .failing_builds = 99,
-          .lacks_submodule = true},
+  s.Push({.compose = GitServer::ComposeOf(2), .lacks_submodule = true},
          "failed");
+  s.Expect(s.Run("follow blog"), "would get lib, which is an empty submodule");
   s.Expect(s.Starts("web"), "<1>");
+}
+
+SCENARIO(Commits, ThatHaveLeftTheBranchAreNotDeployed) {
+  FollowedBlog s(world);
+  s.Push({GitServer::ComposeOf(2), 30s}, "deploying");
+  s.git.commits.back().is_withdrawn = true;
+  s.Push({GitServer::ComposeOf(3)}, "deployed");
+  // An ordinary push leaves the commit on the branch.
+  s.Push({GitServer::ComposeOf(4), 30s}, "deploying");
+  s.Push({GitServer::ComposeOf(5)}, "deployed");
+  s.Push({GitServer::ComposeOf(6), 10s}, "deploying");
+  s.git.down_until = world.now() + 20s;
+  s.Await("the Git server does not confirm");
+  s.Await("deployed, commit c6");
+  s.Expect(s.Starts("migrate"), "<1 3 4 5 6>");
 }
 
 SCENARIO(Commits, AreRetriedReplacedAndCancelledDuringTheirBuilds) {

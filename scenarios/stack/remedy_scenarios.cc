@@ -354,7 +354,6 @@ void FollowAdviceOnSources(AdvisedUser& u) {
   u.stack.world.RunFor(30s);
   u.Follows(Remedy::kShowBuildLog, u.Sees("status"));
   u.Does(u.Writes("blog", "{services: {web: {$I}}}"));
-  u.Follows(Remedy::kPauseCommits, u.Does("stop blog"));
   u.Does("down blog");
 }
 

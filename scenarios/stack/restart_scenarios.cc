@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/json/copy.h"
 #include "scenarios/scenario.h"
 #include "sim/containers/containers.h"
@@ -550,6 +551,163 @@ SCENARIO(Restarts, AChangedUploadOutlastsARestartAndADrainNamesIt) {
           "the problem and the copy outlast the instance");
   s.Holds(disk.RemoveTree(directory).ok() && !is_problem("/state"),
           "the remedy ends the problem");
+}
+
+// The service mounts ./app.db and ./conf, and could run on any of three hosts.
+struct UploadSite : KioskSite {
+  explicit UploadSite(sim::World& world) : KioskSite(world, /*agents=*/3) {
+    stack.mesos.files["/kiosk/app.db"] = "rows:";
+    stack.mesos.files["/kiosk/conf"] = "one";
+  }
+
+  sim::stack::Exit Deploy(int release, const std::string& keys = "",
+                          const std::string& flags = "",
+                          const std::string& script = Kiosk::kForever) {
+    return kiosk.Deploy(
+        Kiosk::Service(
+            "web", script,
+            absl::StrCat("volumes: ['./conf:/conf', './app.db:/app.db'], "
+                         "ports: ['8001:80'], environment: {REVISION: ",
+                         release, "}, ", keys)),
+        flags);
+  }
+  void Expect(const sim::stack::Exit& exit, int code, const char* text = "") {
+    if (exit.code != code || !absl::StrContains(exit.output, text))
+      stack.transcript.FailExpectation("expected ", code, " and '", text,
+                                       "' of ", exit.command, ": ",
+                                       exit.output);
+  }
+  void Append(const Instance& each, const std::string& row) {
+    sim::AppendToFile(each.host->files(), stack.SourceOfMount(each, "/app.db"),
+                      row);
+  }
+  // What the running instances have at `path`, in ascending order.
+  void ExpectFiles(const char* expected, const char* path = "/app.db") {
+    std::multiset<std::string> all;
+    for (const Instance* each : stack.instances.Running("/kiosk/web"))
+      all.insert(each->ReadOnHost(stack.SourceOfMount(*each, path)));
+    if (absl::StrJoin(all, " ") != expected)
+      stack.transcript.FailExpectation(path, " has '", absl::StrJoin(all, " "),
+                                       "' instead of '", expected, "'");
+  }
+};
+
+SCENARIO(Uploads, AnUpgradeContinuesWhatAnInstanceHasJustWritten) {
+  UploadSite s(world);
+  s.Expect(s.Deploy(1), 0);
+  const Instance& first = s.latest();
+  s.Append(first, "a");
+  s.stack.mesos.files["/kiosk/conf"] = "two";
+  s.Expect(s.Deploy(2), 0, "because it has changed /app.db");
+  s.ExpectFiles("rows:a");
+  s.ExpectFiles("two", "/conf");
+  EXPECT_NOW(first.ended <= s.latest().started);
+  s.Expect(s.Deploy(3, "", "", "exit 1"), 3);
+  s.ExpectFiles("rows:a");
+  // No container of this release can even be created.
+  s.Expect(s.Deploy(4, "user: nobody-has-this-name"), 3);
+  s.ExpectFiles("rows:a");
+  s.Append(s.latest(), "b");
+  s.Expect(s.kiosk.Run("rollback kiosk"), 0);
+  s.ExpectFiles("rows:ab");
+  s.Expect(s.kiosk.Run("stop kiosk"), 0);
+  s.stack.product.marathon.Leader()->Kill();
+  s.stack.product.marathon.instances().front()->Restart();
+  world.RunFor(1min);
+  s.stack.mesos.files["/kiosk/app.db"] = "empty";
+  s.Expect(s.Deploy(5), 1, "would lose what it has written to /app.db");
+  s.stack.mesos.files["/kiosk/app.db"] = "rows:";
+  s.Expect(s.Deploy(5), 0);
+  s.ExpectFiles("rows:ab");
+}
+
+SCENARIO(Uploads, AnUnchangedOneStartsFirstAndPassesOnALateWrite) {
+  UploadSite s(world);
+  s.Expect(s.Deploy(1), 0);
+  const Instance& first = s.latest();
+  s.stack.instances.on_started = [&](const Instance&) {
+    EXPECT_NOW(!first.ended);
+    s.Append(first, "late");
+  };
+  s.Expect(s.Deploy(2), 0);
+  s.ExpectFiles("rows:late");
+}
+
+SCENARIO(Uploads, EachReplicaContinuesItsOwnCopy) {
+  UploadSite s(world);
+  constexpr char kFour[] = "deploy: {replicas: 4}";
+  s.Expect(s.Deploy(1, kFour), 0);
+  int row = 0;
+  for (const Instance* each : s.stack.instances.Running("/kiosk/web")) {
+    if (++row > 1) s.Append(*each, absl::StrCat(row));
+  }
+  for (const int release : {2, 3}) {
+    s.Expect(s.Deploy(release, kFour), 0);
+    s.ExpectFiles("rows: rows:2 rows:3 rows:4");
+  }
+}
+
+SCENARIO(Uploads, AChangeOnBothSidesNeedsConsent) {
+  UploadSite s(world);
+  s.Expect(s.Deploy(1), 0);
+  s.Append(s.latest(), "a");
+  const std::string elsewhere =
+      absl::StrCat("deploy: {placement: {constraints: ['node.hostname != ",
+                   s.latest().host->ip(), "']}}");
+  s.Expect(s.Deploy(2, elsewhere), 1, "its constraints exclude");
+  s.stack.mesos.files["/kiosk/app.db"] = "new:";
+  s.Expect(s.Deploy(2, "", "--dry-run"), 1, "--import=FILE");
+  s.Expect(s.Deploy(2), 1, "the uploaded file has changed too");
+  s.ExpectFiles("rows:a");
+  s.Expect(s.Deploy(2, "", "--replace-volumes", "exit 1"), 3, "It loses");
+  s.ExpectFiles("rows:a");
+  s.Expect(s.Deploy(2, "", "--replace-volumes"), 0);
+  s.ExpectFiles("new:");
+  s.Append(s.latest(), "b");
+  s.Expect(s.kiosk.Run("rollback kiosk"), 1, "would lose");
+}
+
+// Release 3.5 has left the copies of two definitions, of which the later
+// counts.
+SCENARIO(Uploads, ACopyOfAnEarlierReleaseIsContinued) {
+  UploadSite s(world);
+  s.Expect(s.Deploy(1), 0);
+  const std::string copy = s.stack.SourceOfMount(s.latest(), "/app.db");
+  const std::string directory = copy.substr(0, copy.rfind('/'));
+  sim::ProcessDisk disk(
+      s.latest().host->files(), [](io::Duration) { return absl::OkStatus(); },
+      [&] { return io::WallTime() + world.now().time_since_epoch(); });
+  const std::string record = disk.ReadFile(copy + ".original").value_or("");
+  const std::string task = disk.ReadFile(directory + "/task").value_or("");
+  absl::Status status = disk.RemoveTree(directory);
+  for (const std::string name : {"b", "a"}) {
+    const std::string old =
+        directory.substr(0, directory.rfind('.') + 1) + name;
+    status.Update(disk.MakeDirectories(old));
+    status.Update(disk.WriteFileDurably(old + "/1", "rows:" + name));
+    status.Update(disk.WriteFileDurably(old + "/1.original", record));
+    status.Update(disk.WriteFileDurably(old + "/task", task));
+    world.RunFor(2s);
+  }
+  REQUIRE_NOW(status.ok());
+  s.Expect(s.Deploy(2), 0);
+  s.ExpectFiles("rows:a");
+}
+
+SCENARIO(Uploads, APrivateKeyBecomesASecret) {
+  UploadSite s(world);
+  for (sim::AgentNode* agent : s.stack.product.cluster.agents()) {
+    sim::stack::AddHeldSecretsDirectory(*agent);
+    agent->Kill();
+    agent->Restart();
+  }
+  world.RunFor(30s);
+  constexpr char kKey[] = "-----BEGIN PRIVATE KEY-----";
+  s.stack.mesos.files["/kiosk/conf"] = kKey;
+  s.stack.mesos.files.access["/kiosk/conf"] = {{.mode = 0600, .size = 27}};
+  s.Expect(s.Deploy(1), 0, "store secret kiosk/file-conf-");
+  s.ExpectFiles(kKey, "/conf");
+  s.Expect(s.Deploy(1), 0, "nothing to change");
 }
 
 SCENARIO(Restarts, HooksPrecedeTrafficAndTheStopSignal) {

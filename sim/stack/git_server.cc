@@ -71,24 +71,27 @@ class GitServer::Follower final : public Program,
     command.arguments.emplace_back("/tree");
     command.files["/tree/.env"] = deployment.variables;
     command.files["/tree/compose.yaml"] = deployment.file;
-    cli::follow::Submodules found = deployment.submodules;
     if (!deployment.commit.empty()) {
       const size_t index = std::stoul(deployment.commit.substr(1)) - 1;
       command.files["/tree/compose.yaml"] = server_.commits.at(index).compose;
       command.build_time = server_.commits[index].build_time;
-      command.build_succeeds = [this, index, known = found] {
+      command.build_succeeds = [this, index] {
         Commit& commit = server_.commits[index];
-        return ++commit.builds > commit.failing_builds ||
-               (commit.lacks_submodule &&
-                known.MayStayEmpty("lib", "access denied"));
+        return ++commit.builds > commit.failing_builds;
       };
-      if (!server_.commits[index].lacks_submodule) found.Add("lib");
+      command.is_on_branch = [this, index]() -> absl::StatusOr<bool> {
+        if (server_.stack_.world.now() < server_.down_until)
+          return absl::UnavailableError("git.test refuses the connection");
+        return !server_.commits[index].is_withdrawn;
+      };
+      if (server_.commits[index].lacks_submodule) {
+        command.unfetched_paths["/tree/lib"] = "an empty submodule";
+        command.files["/tree/compose.yaml"] += "    volumes: ['./lib:/lib']\n";
+      }
     }
     auto job = std::make_unique<GitJob>();
     job->timer = host_.clock().RunAfter(0s, [=, this, job = job.get()] {
-      deployment.on_checkout(found, [=, this] {
-        job->command = server_.stack_.mesos.Start(host_, command);
-      });
+      job->command = server_.stack_.mesos.Start(host_, command);
     });
     return job;
   }

@@ -20,8 +20,10 @@ class GitServer {
     io::Duration build_time = 2s;
     int failing_builds = 0;  // So many of its first builds fail.
     int builds = 0;          // So many have begun.
-    // Its builds fail only because access to the submodule is refused.
+    // It mounts a submodule to which access is refused.
     bool lacks_submodule = false;
+    // A force-push has put the next commit in its place.
+    bool is_withdrawn = false;
   };
 
   // `stack` outlives this object.

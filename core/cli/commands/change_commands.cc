@@ -8,6 +8,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/cli/commands/compose_lookups.h"
 #include "core/cli/commands/deployments.h"
@@ -345,17 +346,21 @@ void StartServices(Session& session, const DefinitionFile& request, bool pull,
           "; 'mesos deploy --pull' looks up all tags"));
     ExitWith(session, result);
   }
+  std::vector<std::string> unpulled;
   for (const std::string& id : started) {
     const auto stored =
         session.Marathon({.target = "/v2/apps" + client::IdPath(id)});
     if (!stored.ok())
       break;  // The start has succeeded, and only a hint is lost.
-    if ((*stored)["app"]["labels"][marathon::kPullLabel].is_null()) continue;
+    if (!(*stored)["app"]["labels"][marathon::kPullLabel].is_null())
+      unpulled.push_back(id);
+  }
+  if (!unpulled.empty())
     session.Progress(Printable(absl::StrCat(
-        "warning: ", id,
+        "warning: ", absl::StrJoin(unpulled, ", "),
+        unpulled.size() > 1 ? ": each" : "",
         " keeps its image, and so its files, although it has 'pull_policy: "
         "always'; start it with --pull, or restart it while it runs")));
-  }
   ExitWith(session, result);
 }
 
@@ -432,7 +437,7 @@ void Stop(Session& session) {
   if (!found.ok()) {
     const client::Project project =
         FindProjectInstead(session, name, found.status());
-    NoteThatCommitsStart(session, project.id);
+    NoteThatCommitsWait(session, project.id);
     SwitchProject(session, project, "stop", flags.options());
   }
   const Workload& workload = *found;

@@ -125,14 +125,15 @@ void ComposeBuilds::Run(const compose::Translation& translation, bool dry_run) {
   }
   // The last image is the service's own, and the others are its bases.
   if (order.empty() || KeepsDeployedImage(order.back())) return;
-  if (dry_run) {
-    for (const std::string& repository : order)
-      session_.Progress("would build and push " + repository);
-    return session_.Progress(
-        "a dry run builds nothing, so it cannot tell whether the sources have "
-        "changed; the plan assumes that they have not");
-  }
   ProjectImages images(session_, options_, builder_, translation.builds);
+  if (dry_run) {
+    for (const std::string& repository : order) {
+      const std::string image = images.Predict(repository);
+      options_.built.erase(repository);
+      if (!image.empty()) options_.built[repository] = image;
+    }
+    return;
+  }
   for (const std::string& repository : order)
     options_.built[repository] = images.Provide(repository);
   records_ = images.records();

@@ -33,7 +33,8 @@ class ComposeBuilds {
   // Follows the lookups. A name such as "myapp" that cannot be pulled exists
   // only where it was built, and so makes this a built project.
   void BuildLocalNames();
-  // A dry run builds nothing, and assumes that the images have not changed.
+  // A dry run builds nothing, and plans a new image unless it finds one with
+  // the same sources.
   void Run(const compose::Translation& translation, bool dry_run);
   // Follows the lookup of the new images, and builds those again that are for
   // another architecture than the hosts'. Returns whether there were any.

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/cli/commands/checkout_checks.h"
 #include "core/cli/commands/compose_lookups.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/marathon_port.h"
@@ -297,7 +298,8 @@ void ComposeDeploy::InspectCluster() {
     if (volume.expires_at.empty())
       cluster.volume_agents[volume.name] = volume.agent_id;
   }
-  if (!project_.root["secrets"].members.empty()) {
+  if (!project_.root["secrets"].members.empty() ||
+      !translation_.secrets.empty()) {
     const auto info = session_.Check(
         session_.AskMarathon<client::MarathonInfo>({.target = "/v2/info"}));
     cluster.stores_secrets =
@@ -313,15 +315,24 @@ void ComposeDeploy::InspectCluster() {
   cluster.shared_paths.clear();
   for (const json::Value& path : facts["sharedPaths"].items())
     cluster.shared_paths.emplace_back(path.AsString());
-  if (session_.HasMaster()) InspectMaster();
+  if (session_.HasMaster()) {
+    InspectMaster();
+  } else if (project_.root["secrets"].members.empty()) {
+    cluster.stores_secrets = false;  // A private file stays an upload.
+  }
 }
 
 // The translation warns about what the master does not tell this user.
 void ComposeDeploy::InspectMaster() {
   compose::ClusterState& cluster = options_.cluster;
-  if (project_.root["secrets"].is_null() && project_.root["configs"].is_null())
+  if (project_.root["secrets"].is_null() &&
+      project_.root["configs"].is_null() && translation_.secrets.empty())
     return;
   const auto list = session_.MasterJson({.target = "/secrets"});
+  // Masters without logins store no secrets.
+  if (!list.ok() && !absl::IsUnavailable(list.status()) &&
+      project_.root["secrets"].members.empty())
+    cluster.stores_secrets = false;
   if (!list.ok()) return;
   has_keyed_names_ = (*list)["keyed_names"].AsBool();
   cluster.secrets.emplace();
@@ -378,8 +389,7 @@ std::vector<Definition> ComposeDeploy::Translate(bool strict, bool dry_run) {
         "note: ", compose::BaseName(usual[1]), " is merged into ",
         compose::BaseName(usual[0]),
         "; to leave it out, name the latter with 'mesos follow --path'"));
-  if (guesses_files_ && !print_ && !dry_run)
-    RequireSameFiles(session_, project_);
+  if (guesses_files_ && !print_) RequireSameFiles(session_, project_);
   CheckImportsAreMounted();
   options_.origin = Printable(
       absl::StrCat(session_.shell().HostName(), ":", project_.directory));
@@ -389,6 +399,7 @@ std::vector<Definition> ComposeDeploy::Translate(bool strict, bool dry_run) {
   if (!print_) InspectCluster();
   builds_.ChooseRegistry(/*is_offline=*/print_);
   std::vector<Definition> definitions = Definitions();
+  RequireFetchedInputs(session_, project_, translation_);
   for (const std::string& line : report_.notes())
     session_.Note("note: " + line);
   definitions.front().ignored = report_.warnings();
@@ -413,6 +424,12 @@ std::vector<Definition> ComposeDeploy::Definitions() {
     translation_ = compose::Translate(project_, files_, options_, report_);
   };
   translate();
+  // Only the translation finds the mounted files that become secrets.
+  if (!print_ && project_.root["secrets"].members.empty() &&
+      !translation_.secrets.empty()) {
+    InspectCluster();
+    translate();
+  }
   // An image can settle an error, such as a route without a port.
   if (!print_ && !translation_.image_questions.empty()) {
     LookUpImages(session_, group, translation_, dry_run_, options_);
@@ -540,6 +557,7 @@ void ComposeDeploy::PlacePins() {
 std::vector<std::string> ComposeDeploy::Prepare(const DefinitionFile& request,
                                                 const DeployOptions& options,
                                                 const ImportDirectory& import) {
+  RequireCommitOnBranch(session_);
   const auto ask_master = [&](const http::Request& question) -> json::Value {
     return session_.Check(AskThroughFailover(session_, question));
   };

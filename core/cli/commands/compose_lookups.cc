@@ -207,13 +207,12 @@ void LookUpImages(Session& session, const std::string& group,
       each.message =
           "this needs a Marathon and an agent with images of a release after "
           "3.1";
-    const bool goes_on = each.state == "found" ||
-                         (each.state == "unreachable" && dry_run) ||
-                         (each.state == "unsupported" && !options.pull);
+    const bool goes_on =
+        each.state == "found" || (each.state == "unsupported" && !options.pull);
     if (!goes_on) {
       answer.error = each.message;
       session.Because({client::kNoImageCode});
-      if (dry_run && each.state == "refused")
+      if (dry_run && (each.state == "refused" || each.state == "unreachable"))
         answer.error += "; --print checks the files without looking up images";
     } else if (!answer.image) {
       unresolved[ShortCause(each)].push_back(each.name);

@@ -283,13 +283,9 @@ void AwaitOverruledPushes(Session& session, const std::string& project) {
     session.Sleep(std::chrono::milliseconds(200));
 }
 
-void NoteThatCommitsStart(Session& session, const std::string& project) {
-  const std::optional<client::Source> source = FindFollowed(session, project);
-  if (!source || source->is_paused != false) return;
-  session.Note(Printable(absl::StrCat(
-      "note: the next commit will start ", project, "; ",
-      problems::Advice(problems::Remedy::kPauseCommits, project.substr(1)),
-      " holds commits until 'mesos start'")));
+void NoteThatCommitsWait(Session& session, const std::string& project) {
+  if (FindFollowed(session, project))
+    session.Progress("after this stop, commits wait for 'mesos start'");
 }
 
 void NoteThatCommitsResume(Session& session, const std::string& project) {

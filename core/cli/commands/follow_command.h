@@ -23,7 +23,7 @@ void CancelCommitInBuild(Session& session, const std::string& target,
 // After a rollback, waits until a new push would no longer be taken for an
 // earlier one.
 void AwaitOverruledPushes(Session& session, const std::string& project);
-void NoteThatCommitsStart(Session& session, const std::string& project);
+void NoteThatCommitsWait(Session& session, const std::string& project);
 void NoteThatCommitsResume(Session& session, const std::string& project);
 
 // Does the work of the project's follower until its token is about to expire.

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -40,7 +39,6 @@ class FollowerLoop {
         session_.Fail("the project has another team now");
       // A successor with another user or other credentials is about to start.
       if (identity_.version < source_.follower_version) continue;
-      if (work_ && work_->resume) ReportSubmodules();
       if (work_) ReportWork();
       LookForCommit();
       // A commit may have ended the predecessor, so its correction goes first.
@@ -70,9 +68,6 @@ class FollowerLoop {
     io::Instant last_output = began;
     follow::LogTail log = {};
     std::optional<bool> has_succeeded = {};
-    // A checkout with new submodules waits until they are stored.
-    std::string submodules = {};
-    std::function<void()> resume = {};
     std::unique_ptr<io::Job> job = {};
   };
 
@@ -93,6 +88,11 @@ class FollowerLoop {
                        : session_.MasterJson({.target = "/frameworks"});
     if (body.ok()) body = session_.Marathon(request);
     const auto answer = client::Decode<client::Source>(std::move(body));
+    if (!answer.ok() && !has_logged_in_ &&
+        Now() - answered_ > kFollowerFirstRetry &&
+        !std::exchange(has_complained_, true))
+      session_.Note(absl::StrCat("cannot reach the cluster: ",
+                                 answer.status().message()));
     const bool goes_on = work_ && !work_->has_succeeded &&
                          absl::IsUnavailable(answer.status()) &&
                          Now() - work_->began < kFollowerMaxWork;
@@ -212,15 +212,8 @@ class FollowerLoop {
   void StartWork() {
     session_.Print(absl::StrCat(source_.state, " ", source_.commit));
     Work& work = work_.emplace(Work{source_.request, source_.commit, Now()});
-    auto deployment = follow::DeploymentOf(source_, identity_);
-    deployment.on_checkout = [this, &work](const auto& found, auto resume) {
-      if (found.fetched == source_.submodules) return resume();
-      work.submodules = found.fetched;
-      work.resume = std::move(resume);
-      is_woken_ = true;
-    };
     work.job = workspace_.Deploy(
-        deployment,
+        follow::DeploymentOf(source_, identity_),
         [this, &work](absl::string_view bytes) {
           session_.Write(Shell::kStdout, bytes);
           work.log.Append(bytes);
@@ -228,25 +221,16 @@ class FollowerLoop {
         },
         [this, &work](bool has_succeeded) {
           work.has_succeeded = has_succeeded;
+          // The branch may have a correction, or no longer have the commit.
+          if (!has_succeeded) next_look_ = Now();
           is_woken_ = true;
         });
   }
 
   void AbortWork(absl::string_view why) {
-    work_->resume = nullptr;
     work_->job.reset();
     work_->log.Append(absl::StrCat("\n", why, "\n"));
     work_->has_succeeded = false;
-  }
-
-  void ReportSubmodules() {
-    if (work_->submodules.size() > 3 * wire::kSourceLogBytes)
-      return AbortWork(
-          "the submodules' paths exceed 48 KiB; leave some out with 'update = "
-          "none' in .gitmodules");
-    if (Report([&](auto& out) { out.Put("submodules", work_->submodules); }) &&
-        work_)
-      std::exchange(work_->resume, nullptr)();
   }
 
   void ReportWork() {
@@ -272,6 +256,7 @@ class FollowerLoop {
   const std::string path_ = wire::kSourcesPath + ("/" + identity_.project);
   client::Answer<client::Source> source_;
   bool has_logged_in_ = false;
+  bool has_complained_ = false;
   bool is_woken_ = false;
   io::Instant answered_ = Now();
   int64_t hook_calls_ = 0;

@@ -185,10 +185,10 @@ absl::StatusOr<std::string> UploadImage(Session& session,
   return name;
 }
 
-absl::StatusOr<std::string> ReuseImage(Session& session,
-                                       const std::string& repository,
-                                       const std::string& fingerprint,
-                                       const std::string& deployed) {
+absl::StatusOr<std::string> FindUploadedImage(Session& session,
+                                              const std::string& repository,
+                                              const std::string& fingerprint,
+                                              const std::string& deployed) {
   const std::string path = "/v2" + repository.substr(repository.find('/'));
   ASSIGN_OR_RETURN(const std::string text,
                    ReadThroughFailover(session, path + "/tags/list"));
@@ -200,10 +200,22 @@ absl::StatusOr<std::string> ReuseImage(Session& session,
       found = hex;
   }
   if (found.empty()) return absl::NotFoundError("no image has these sources");
+  return absl::StrCat(repository, "@sha256:", found);
+}
+
+absl::StatusOr<std::string> ReuseImage(Session& session,
+                                       const std::string& repository,
+                                       const std::string& fingerprint,
+                                       const std::string& deployed) {
+  ASSIGN_OR_RETURN(
+      const std::string image,
+      FindUploadedImage(session, repository, fingerprint, deployed));
   ASSIGN_OR_RETURN(
       const std::string manifest,
-      ReadThroughFailover(session,
-                          absl::StrCat(path, "/manifests/sha256:", found)));
+      ReadThroughFailover(
+          session,
+          absl::StrCat("/v2", repository.substr(repository.find('/')),
+                       "/manifests/", compose::Cut(image, "@").second)));
   const auto read = [](const std::string&, uint64_t, size_t) {
     return absl::NotFoundError("the master no longer has the image's layers");
   };

@@ -21,8 +21,13 @@ absl::StatusOr<std::string> UploadImage(Session& session,
                                         const ExportedImage& image,
                                         const std::string& fingerprint);
 
-// Finds an image that was uploaded with this fingerprint, and renews it as an
-// upload does. Of several, it prefers `deployed`. NotFound if there is none.
+// Finds an image that was uploaded with this fingerprint. Of several, it
+// prefers `deployed`. NotFound if there is none.
+absl::StatusOr<std::string> FindUploadedImage(Session& session,
+                                              const std::string& repository,
+                                              const std::string& fingerprint,
+                                              const std::string& deployed);
+// Also renews that image, as an upload does.
 absl::StatusOr<std::string> ReuseImage(Session& session,
                                        const std::string& repository,
                                        const std::string& fingerprint,

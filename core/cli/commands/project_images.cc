@@ -145,19 +145,30 @@ absl::Status ProjectImages::ReadPullSettings(const std::string& repository) {
 void ProjectImages::QualifyShortNames(const std::string& repository,
                                       compose::Build& build) {
   const std::string registry = compose::DefaultRegistryOf(*pull_settings_);
-  if (registry.empty() || avoids_default_registry_) return;
+  if (registry.empty()) return;
+  const std::string group = GroupOfRepository(repository);
   for (const std::string& image : compose::ShortNamesOf(build)) {
     const std::string full = absl::StrCat(registry, "/", image);
     const auto is_it = [&](const auto& local) {
       return local.name == image || local.name == image + ":latest";
     };
+    // Anyone may publish a name with a slash on Docker Hub, so only an official
+    // image comes from there in place of one that the registry refuses.
     if (std::ranges::any_of(LocalBases(repository), is_it) ||
-        IsRefusedImage(session_, GroupOfRepository(repository), full))
+        (!absl::StrContains(image, '/') &&
+         IsRefusedImage(session_, group, full)))
       continue;
+    const std::string digest =
+        avoids_default_registry_ ? CurrentDigestOf(session_, group, full) : "";
+    const std::string base =
+        digest.empty()
+            ? full
+            : absl::StrCat(image.substr(0, image.find_first_of(":@")), "@",
+                           digest);
     session_.Progress(
-        Printable(absl::StrCat("the base ", image, " is ", full)));
+        Printable(absl::StrCat("the base ", image, " is ", base)));
     build.flags.push_back(
-        absl::StrCat("--build-context=", image, "=docker-image://", full));
+        absl::StrCat("--build-context=", image, "=docker-image://", base));
     default_registry_ = registry;
   }
 }
@@ -257,6 +268,29 @@ absl::StatusOr<std::string> ProjectImages::Build(
   return UploadImage(session_, repository, image, is_exact ? fingerprint : "");
 }
 
+std::string ProjectImages::Predict(const std::string& repository) {
+  const auto deployed = options_.built.find(repository);
+  absl::StatusOr<std::string> image = absl::NotFoundError("it must be built");
+  if (deployed != options_.built.end()) {
+    const std::string fingerprint = Fingerprint(repository);
+    if (fingerprint.empty() || options_.pull) {
+      image = absl::UnknownError("only the builder knows its sources");
+    } else {
+      image = uses_masters() ? FindUploadedImage(session_, repository,
+                                                 fingerprint, deployed->second)
+                             : FindDeployed(repository, fingerprint);
+    }
+  }
+  session_.Progress(image.ok() ? "would reuse " + repository +
+                                     ", which has the same sources"
+                               : "would build and push " + repository);
+  if (!image.ok() && !absl::IsNotFound(image.status()))
+    session_.Progress(Printable(absl::StrCat(
+        "the plan assumes that this image changes, which is unknown: ",
+        image.status().message())));
+  return image.value_or("");
+}
+
 std::string ProjectImages::Provide(const std::string& repository) {
   const std::string fingerprint = Fingerprint(repository);
   auto image = Find(repository, fingerprint);
@@ -264,21 +298,26 @@ std::string ProjectImages::Provide(const std::string& repository) {
   // A needless build would replace the instances, so an outage causes none.
   if (is_new && !absl::IsUnavailable(image.status()))
     image = Build(repository, fingerprint);
-  // That registry may be open only to the hosts.
+  // That registry may be open only to the hosts. A base with the digest that
+  // they get is the same image, wherever the builder finds it.
   if (!image.ok() && !options_.is_followed_commit &&
       !default_registry_.empty() &&
       absl::StrContains(image.status().message(), default_registry_) &&
       !std::exchange(avoids_default_registry_, true)) {
     session_.Note(Printable(absl::StrCat(
-        "warning: this machine cannot pull from ", default_registry_,
-        ", so the builder's own meaning of short names applies")));
+        "note: this machine cannot pull from ", default_registry_,
+        ", so it looks elsewhere for the digests that the hosts get there")));
     in_builder_.clear();
     image = Build(repository, fingerprint);
   }
   if (!image.ok())
     session_.Because(client::CausesOf(image.status()))
-        .Fail(absl::StrCat("cannot build ", repository, ": ",
-                           image.status().message()));
+        .Fail(absl::StrCat(
+            "cannot build ", repository, ": ", image.status().message(),
+            avoids_default_registry_
+                ? "; let this machine pull from " + default_registry_ +
+                      ", or name the base's registry in FROM"
+                : ""));
   const std::string digest = image->substr(repository.size());
   if (is_new) new_digests_[repository] = digest;
   if (!uses_masters() && !fingerprint.empty() && !inexact_.contains(repository))

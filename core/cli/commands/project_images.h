@@ -28,6 +28,9 @@ class ProjectImages {
 
   // Returns the image's reference, or ends the command.
   std::string Provide(const std::string& repository);
+  // The existing image that Provide would return, or "" if it would build one.
+  // It says which, and changes nothing.
+  std::string Predict(const std::string& repository);
   // For marathon::ServiceOrigin::sources, by image. The masters' registry keeps
   // its own record.
   const std::map<std::string, std::string>& records() const { return records_; }
@@ -45,7 +48,7 @@ class ProjectImages {
   const std::vector<compose::BuildSources::LocalImage>& LocalBases(
       const std::string& repository);
   absl::Status ReadPullSettings(const std::string& repository);
-  // Leads short names to the agents' --docker_registry, if that has them.
+  // Leads short names to the agents' --docker_registry.
   void QualifyShortNames(const std::string& repository, compose::Build& build);
   // Also builds the bases that the builder does not have yet.
   absl::StatusOr<compose::Build> Prepare(const std::string& repository);

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -137,6 +138,16 @@ class Shell {
   virtual std::shared_ptr<compose::BuildSources> NewBuildSources() {
     return nullptr;
   }
+
+  // ---- The checkout of a Git follower. Other commands have none. ----
+
+  // The paths whose content git has not fetched, each with what it is instead,
+  // such as "an empty submodule".
+  virtual absl::StatusOr<std::map<std::string, std::string>> UnfetchedPaths() {
+    return std::map<std::string, std::string>();
+  }
+  // Asks the Git server whether the branch still has the commit.
+  virtual absl::StatusOr<bool> IsCommitOnBranch() { return true; }
 
   // ---- The way to the cluster ----
 

@@ -180,18 +180,45 @@ class SourceHash {
   std::string hash_;
 };
 
-}  // namespace
+// Records the paths that a hash reads, and reads no file itself.
+class RecordedSources final : public BuildSources {
+ public:
+  explicit RecordedSources(BuildSources& sources) : sources_(sources) {}
+
+  // The builder reports a directory that cannot be read.
+  absl::StatusOr<std::vector<Entry>> List(
+      const std::string& directory) override {
+    paths.insert(directory);
+    return sources_.List(directory).value_or(std::vector<Entry>());
+  }
+  absl::StatusOr<std::string> HashOf(const std::string& file) override {
+    paths.insert(file);
+    return "";
+  }
+
+  std::set<std::string> paths;
+
+ private:
+  BuildSources& sources_;
+};
+
+// Whether only the builder can tell what the flag adds to the image.
+bool HidesSources(const std::string& flag) {
+  const auto [name, value] = Cut(flag, "=");
+  const std::string place = Cut(value, "=").second;
+  // buildah passes a Dockerfile.in through cpp, which may include others.
+  return name == "--no-cache" || name == "--pull" ||
+         (name == "--file" && value.ends_with(".in")) ||
+         (name == "--build-context" && !place.starts_with('/') &&
+          !place.starts_with("docker-image://"));
+}
 
 // The builder reports a file that cannot be read, if it needs that file.
-std::optional<std::string> FingerprintOf(const Build& build,
+std::optional<std::string> HashOfSources(const Build& build,
+                                         const Dockerfile& dockerfile,
                                          const std::string& bases,
                                          const Files& files,
                                          BuildSources& sources) {
-  const Dockerfile dockerfile = ParseDockerfile(build.dockerfile);
-  if (build.dockerfile.empty() ||
-      build.dockerfile.size() > kMaxComposeFileBytes ||
-      !build.context.starts_with('/') || dockerfile.downloads)
-    return std::nullopt;
   SourceHash hash(sources);
   hash.Add(build.dockerfile);
   hash.Add(bases);
@@ -199,16 +226,11 @@ std::optional<std::string> FingerprintOf(const Build& build,
   for (const std::string& flag : build.flags) {
     const auto [name, value] = Cut(flag, "=");
     const auto [key, place] = Cut(value, "=");
-    if (name == "--no-cache" || name == "--pull") return std::nullopt;
     if (name == "--file") {
-      // buildah passes such a file through cpp, which may include others.
-      if (value.ends_with(".in")) return std::nullopt;
       if (value != "-") ignore_files.push_back(value + ".dockerignore");
-    } else if (name == "--build-context" &&
-               !place.starts_with("docker-image://")) {
+    } else if (name == "--build-context" && place.starts_with('/')) {
       hash.Add(key);
-      if (!place.starts_with('/') || !hash.AddTree(place, {"/"}).ok())
-        return std::nullopt;
+      if (!hash.AddTree(place, {"/"}).ok()) return std::nullopt;
     } else if (name != "--tag") {
       hash.Add(name == "--secret" ? Cut(flag, ",").first : flag);
     }
@@ -230,6 +252,30 @@ std::optional<std::string> FingerprintOf(const Build& build,
       !hash.AddTree(build.context, dockerfile.mounted).ok())
     return std::nullopt;
   return hash.Text();
+}
+
+}  // namespace
+
+std::optional<std::string> FingerprintOf(const Build& build,
+                                         const std::string& bases,
+                                         const Files& files,
+                                         BuildSources& sources) {
+  const Dockerfile dockerfile = ParseDockerfile(build.dockerfile);
+  if (build.dockerfile.empty() ||
+      build.dockerfile.size() > kMaxComposeFileBytes ||
+      !build.context.starts_with('/') || dockerfile.downloads ||
+      std::ranges::any_of(build.flags, HidesSources))
+    return std::nullopt;
+  return HashOfSources(build, dockerfile, bases, files, sources);
+}
+
+std::set<std::string> InputsOf(const Build& build, const Files& files,
+                               BuildSources& sources) {
+  RecordedSources recorded(sources);
+  if (build.context.starts_with('/'))
+    HashOfSources(build, ParseDockerfile(build.dockerfile), "", files,
+                  recorded);
+  return recorded.paths;
 }
 
 std::optional<std::set<std::string>> PulledImagesOf(const Build& build) {

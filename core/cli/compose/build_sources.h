@@ -68,6 +68,11 @@ std::optional<std::string> FingerprintOf(const Build& build,
                                          const Files& files,
                                          BuildSources& sources);
 
+// The local files and directories that the build may read, besides its
+// Dockerfile.
+std::set<std::string> InputsOf(const Build& build, const Files& files,
+                               BuildSources& sources);
+
 // The images that `pull: true` fetches, or nothing if only the builder can
 // tell.
 std::optional<std::set<std::string>> PulledImagesOf(const Build& build);

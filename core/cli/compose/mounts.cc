@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -16,8 +15,8 @@
 #include "core/cli/compose/local_mounts.h"
 #include "core/cli/compose/long_syntax.h"
 #include "core/cli/compose/names.h"
+#include "core/cli/compose/private_files.h"
 #include "core/cli/compose/replicas.h"
-#include "core/crypto/secret.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/modes.h"
@@ -110,6 +109,7 @@ class MountTranslator {
         volume->shared = app_.instances > 1;
         app_.has_exclusive_volume |= !volume->shared && !mount.read_only;
       }
+      UseSecretOf(context_, mount, app_);
       app_.mounts.push_back(mount);
     }
     if (app_.has_exclusive_volume) app_.upgrade.capacity = {0, 0};
@@ -530,7 +530,7 @@ class MountTranslator {
         (app_.mode == ServiceMode::kOnce ||
          LooksLikeData(mount["source"].Text())))
       mount.Warn(shown +
-                 " is uploaded, so changes to it do not last; keep them "
+                 " is uploaded, so changes to it can be lost; keep them "
                  "with 'x-import: true', or add ':ro'");
     if (is_in_doubt) {
       mount.Warn(absl::StrCat(
@@ -548,11 +548,27 @@ class MountTranslator {
             return AbsolutePath("/", volume) == AbsolutePath("/", target);
           });
     }
-    app_.mounts.push_back(
-        {target, !is_copy && !is_writable_file,
-         Mount::Upload{
-             UploadKind::kLocalPath, mount["source"].Text(),
-             AccessOfUpload(context_, service_, mount, is_writable_file)}});
+    AddUploadAndSecrets(mount, is_writable_file,
+                        /*read_only=*/!is_copy && !is_writable_file);
+  }
+
+  void AddUploadAndSecrets(const Field& mount, bool is_writable_file,
+                           bool read_only) {
+    const std::string target = AbsolutePath("/", mount["target"].Text());
+    const Mount::FileAccess access =
+        AccessOfUpload(context_, service_, mount, is_writable_file);
+    const std::vector<Mount> secrets =
+        SecretsInUpload(context_, mount, is_writable_file, access);
+    if (secrets.empty() || secrets.front().target != target)
+      app_.mounts.push_back({mount["target"].Text(), read_only,
+                             Mount::Upload{UploadKind::kLocalPath,
+                                           mount["source"].Text(), access}});
+    for (const Mount& secret : secrets) {
+      if (secret.target != target && by_target_.contains(secret.target))
+        continue;
+      UseSecretOf(context_, secret, app_);
+      app_.mounts.push_back(secret);
+    }
   }
 
   void AddHostPath(const Field& mount, const std::string& path) {
@@ -640,32 +656,6 @@ std::string ContentOf(const Context& context, const Field& entry) {
   return entry["content"].Text();
 }
 
-// The name changes with the value, so that a new value is an upgrade and a
-// rollback finds the old one. The hash is slow, because others can see the
-// name unless the masters replace it.
-std::string StoreSecret(const Context& context, const Field& entry) {
-  const std::string stem = absl::StrCat(context.group().substr(1), "/",
-                                        UniqueSegment(entry.key()), ".");
-  auto& secrets = context.result.secrets;
-  const auto known = secrets.lower_bound(stem);
-  if (known != secrets.end() && known->first.starts_with(stem))
-    return known->first;
-  const std::string value = ContentOf(context, entry);
-  if (value.empty() || value.size() > 512 << 10 ||
-      secrets.size() >= kMaxMounts) {
-    entry.Refuse("a project may have 100 secrets, each of 1 byte to 512 KiB");
-    return stem;
-  }
-  const auto& names = context.options.secret_names;
-  const std::string name =
-      names.contains(stem + value)
-          ? names.at(stem + value)
-          : stem + absl::BytesToHexString(
-                       auth::DeriveKeys(value, stem, /*iterations=*/65536)
-                           .stored_key.substr(0, 4));
-  return secrets.emplace(name, value).first->first;
-}
-
 void AddConfigOrSecret(const Context& context, const std::string& section,
                        const Field& use, App& app) {
   const bool is_secret = section == "secrets";
@@ -697,7 +687,8 @@ void AddConfigOrSecret(const Context& context, const std::string& section,
     stored = absl::StrCat(context.group().substr(1), "/", name);
     context.result.external_secrets.insert(stored);
   } else if (is_secret && context.options.cluster.stores_secrets) {
-    stored = StoreSecret(context, entry);
+    stored = StoreSecret(context, entry, entry.key(),
+                         [&] { return ContentOf(context, entry); });
   } else {
     if (is_secret)
       entry.Warn(

@@ -42,7 +42,8 @@ struct Node {
 };
 
 // Each message has the form "FILE:LINE: PROBLEM; REMEDY". Any error stops the
-// deployment.
+// deployment. Services that share a line through an anchor share its message,
+// as in "services.{db,web}.KEY".
 class Report {
  public:
   static constexpr size_t kMaxMessages = 200;

@@ -32,6 +32,8 @@ class Files {
     uint32_t mode = 0;
     uint32_t uid = 0;
     uint32_t gid = 0;
+    std::string name = {};  // Relative to the path that was asked about.
+    uint64_t size = 0;      // It is 0 for anything but a regular file.
   };
 
   virtual ~Files() = default;

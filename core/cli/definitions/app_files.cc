@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/cli/table.h"
 #include "core/volume_protocol/files/file_options.h"
 #include "io/status_macros.h"
@@ -99,7 +100,7 @@ class FilePacker {
       return error(first.path, first.error);
     }
     for (const FileItem& item : items) {
-      const absl::StatusOr<std::string> name = NameOf(item);
+      const absl::StatusOr<std::string> name = NameOf(item, items);
       if (!name.ok())
         return error(item.container_path, name.status().message());
       mounts.push_back(MountOf(item, *name));
@@ -114,14 +115,27 @@ class FilePacker {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<std::string> NameOf(const FileItem& item) {
+  absl::StatusOr<std::string> NameOf(const FileItem& item,
+                                     const std::vector<FileItem>& all) {
     if (item.secret) return volumes::kSecretFilePrefix + *item.secret;
     ASSIGN_OR_RETURN(
-        const volumes::Archive archive,
+        volumes::Archive archive,
         item.source ? read_(*item.source)
                     : volumes::Archive{{"",
                                         {.mode = item.writable ? 0644U : 0444U,
                                          .data = item.content.value_or("")}}});
+    // A file that a secret covers is only its mount point, and may be its
+    // value.
+    for (const FileItem& other : all) {
+      absl::string_view name = other.container_path;
+      if (!other.secret ||
+          !absl::ConsumePrefix(&name, item.container_path + "/"))
+        continue;
+      const auto covered = archive.find(std::string(name));
+      if (covered != archive.end() &&
+          covered->second.type == volumes::FileEntry::Type::kFile)
+        covered->second.data.clear();
+    }
     std::string text = volumes::EncodeArchive(archive);
     RETURN_IF_ERROR(volumes::DecodeArchive(text).status());
     std::string digest = volumes::DigestOfArchive(text);

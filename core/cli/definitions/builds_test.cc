@@ -30,6 +30,19 @@ std::optional<std::string> FingerprintIn(const MemoryFiles& files,
   return FingerprintOf(build, "", files, sources);
 }
 
+TEST(BuildInputs, AreKnownAlsoWithoutAFingerprint) {
+  MemoryFiles files;
+  files["/p/.dockerignore"] = "src/ignored";
+  files["/p/src/ignored"] = files["/p/src/main"] = files["/p/README"] = "x";
+  MemorySources sources(files);
+  const Build build = {.context = "/p",
+                       .flags = {"--no-cache"},
+                       .dockerfile = "FROM a\nCOPY src /src"};
+  EXPECT_FALSE(FingerprintOf(build, "", files, sources));
+  EXPECT_EQ(InputsOf(build, files, sources),
+            (std::set<std::string>{"/p", "/p/src", "/p/src/main"}));
+}
+
 TEST(BuildFingerprint, ChangesWithExactlyTheFilesThatMayBeRead) {
   const struct {
     std::string dockerfile, ignored, edited;

@@ -140,6 +140,48 @@ TEST_F(ComposeTest, AnUploadKeepsItsOwnerWhereThatMatters) {
   EXPECT_HAS(warnings_, "several owners");
 }
 
+TEST_F(ComposeTest, PrivateFilesOfAnUploadBecomeSecrets) {
+  const auto is_secret = [&](const std::string& content, uint32_t mode,
+                             const std::string& suffix) {
+    files_["/shop/f"] = content;
+    files_.access["/shop/f"] = {{mode, 0, 0, "", content.size()}};
+    EXPECT_EQ(Web("volumes: ['./f:/f" + suffix + "']"), "");
+    return !result_.secrets.empty();
+  };
+  const std::string key = "-----BEGIN EC PRIVATE KEY-----";
+  EXPECT_TRUE(is_secret(key, 0644, ""));
+  EXPECT_TRUE(is_secret("password", 0640, ":ro"));
+  EXPECT_HAS(At("web.files"), "[{containerPath:/f,mode:0640,secret:file-f-");
+  EXPECT_FALSE(is_secret("password", 0644, ":ro"));
+  EXPECT_FALSE(is_secret("#!/bin/sh", 0700, ":ro"));
+  EXPECT_FALSE(is_secret("rows", 0600, ""));
+  EXPECT_HAS(warnings_, "f is private, but is uploaded unencrypted; add ':ro'");
+  files_.access["/shop/compose.yaml"] = {{0600, 0, 0}};
+  EXPECT_FALSE(is_secret("settings", 0600, ":ro"));
+  EXPECT_TRUE(is_secret(key, 0600, ":ro"));
+
+  files_["/shop/tls/key"] = key;
+  files_.access["/shop/tls"] = {{0755, 0, 0}, {0600, 7, 0, "key", key.size()}};
+  ASSERT_EQ(Read("services:\n  a: {image: i, volumes: ['./tls:/tls:ro']}\n"
+                 "  b: {image: i, volumes_from: [a]}"),
+            "");
+  ASSERT_EQ(result_.secrets.size(), 1U);
+  EXPECT_HAS(At("b.files.0"), "source:/shop/tls");
+  EXPECT_HAS(At("b.files.1"), "containerPath:/tls/key,mode:0600,secret:");
+  EXPECT_HAS(At("b.secrets"), result_.secrets.begin()->first);
+  options_.cluster.stores_secrets = false;
+  EXPECT_FALSE(is_secret(key, 0600, ":ro"));
+  EXPECT_HAS(warnings_, "--enable_features=secrets");
+}
+
+TEST_F(ComposeTest, ServicesShareTheWarningOfTheirAnchor) {
+  ASSERT_EQ(Read("x-all: &all {image: i, platform: linux/s390x}\n"
+                 "services:\n  a: *all\n  b: *all\n  c: {<<: *all}"),
+            "");
+  EXPECT_HAS(warnings_, ":1: services.{a,b,c}.platform: has no effect");
+  EXPECT_EQ(warnings_.find('\n'), std::string::npos) << warnings_;
+}
+
 TEST_F(ComposeTest, AnImportedFileStaysInItsVolume) {
   files_["/shop/state"] = "";
   const std::string mount = "volumes: ['./state:/s']";

@@ -72,6 +72,25 @@ TEST(AppFiles, BecomeVolumesOrAreRefusedWithTheirPlace) {
                                 "did you mean 'writable'"));
 }
 
+TEST(AppFiles, AFileThatASecretCoversIsUploadedEmpty) {
+  Definition app = Read(
+                       "id: a\nfiles: [{containerPath: /tls, source: tls}, "
+                       "{containerPath: /tls/key, secret: s}]")
+                       .value()
+                       .front();
+  const auto read = [](const std::string&) {
+    return volumes::Archive{
+        {"", {.type = volumes::FileEntry::Type::kDirectory}},
+        {"cert", {.data = "public"}},
+        {"key", {.data = "private"}}};
+  };
+  std::map<std::string, std::string> uploads;
+  ASSERT_TRUE(PackFiles(app, read, uploads).ok());
+  const auto archive = volumes::DecodeArchive(uploads.begin()->second).value();
+  EXPECT_EQ(archive.at("cert").data, "public");
+  EXPECT_EQ(archive.at("key").data, "");
+}
+
 TEST(AppFiles, NoEntryOfAnArchiveLiesOutsideIt) {
   using Type = volumes::FileEntry::Type;
   const auto with_file = [](const std::string& path) {

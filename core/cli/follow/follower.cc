@@ -50,8 +50,7 @@ Workspace::Deployment DeploymentOf(const client::Source& source,
           .variables = source.variables,
           .flags = std::move(flags),
           .cpus = source.cpus,
-          .mem = source.mem,
-          .submodules = {source.submodules, source.needs_submodules}};
+          .mem = source.mem};
 }
 
 void LogTail::Append(absl::string_view bytes) {

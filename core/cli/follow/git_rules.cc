@@ -39,10 +39,6 @@ GitServerName ServerOfRepository(absl::string_view url) {
   return {absl::StrCat(url, separator), std::string(host)};
 }
 
-bool ListsPath(const std::string& lines, absl::string_view path) {
-  return absl::StrContains("\n" + lines, "\n" + absl::CEscape(path) + "\n");
-}
-
 }  // namespace
 
 std::vector<std::string> RefPatterns(const std::string& branch) {
@@ -71,16 +67,6 @@ absl::StatusOr<GitRef> ChooseRef(const std::string& branch,
       "the repository has no ",
       branch.empty() ? "default branch" : "branch or tag '" + branch + "'",
       "; push it, or name another with --branch"));
-}
-
-void Submodules::Add(absl::string_view path) {
-  if (!ListsPath(fetched, path))
-    absl::StrAppend(&fetched, absl::CEscape(path), "\n");
-}
-
-bool Submodules::MayStayEmpty(absl::string_view path,
-                              absl::string_view errors) const {
-  return !ListsPath(fetched, path) && (!are_needed || IsCloneRefused(errors));
 }
 
 bool IsCloneRefused(absl::string_view errors) {

@@ -29,18 +29,6 @@ absl::StatusOr<GitRef> ChooseRef(const std::string& branch,
 // other failure may pass.
 bool IsCloneRefused(absl::string_view errors);
 
-// What a source records about its submodules.
-struct Submodules {
-  void Add(absl::string_view path);
-  // Whether a commit is deployed without a submodule that git has failed to
-  // fetch with these `errors`. The project may well use one that it has had, or
-  // one that only a passing fault withholds.
-  bool MayStayEmpty(absl::string_view path, absl::string_view errors) const;
-
-  std::string fetched;     // One escaped path in each line.
-  bool are_needed = true;  // If not, a passing fault counts as a refusal.
-};
-
 // Other credentials are a token or USER:PASSWORD.
 bool IsSshKey(absl::string_view credentials);
 

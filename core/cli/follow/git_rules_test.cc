@@ -22,18 +22,6 @@ TEST(GitRules, ANetworkFaultIsNoRefusal) {
     EXPECT_FALSE(IsCloneRefused(errors)) << errors;
 }
 
-TEST(GitRules, ASubmoduleThatWasFetchedNeverStaysEmpty) {
-  for (const bool are_needed : {true, false}) {
-    Submodules submodules = {.are_needed = are_needed};
-    submodules.Add("vendor/lib");
-    submodules.Add("vendor/lib");
-    EXPECT_EQ(submodules.fetched, "vendor/lib\n");
-    EXPECT_FALSE(submodules.MayStayEmpty("vendor/lib", "access denied"));
-    EXPECT_TRUE(submodules.MayStayEmpty("lib", "access denied"));
-    EXPECT_EQ(submodules.MayStayEmpty("lib", "early EOF"), !are_needed);
-  }
-}
-
 TEST(GitRules, ABranchWinsOverATag) {
   constexpr char kListing[] =
       "a\tHEAD\nb\trefs/heads/main\nc\trefs/tags/main\nd\trefs/tags/v1\n"

@@ -13,7 +13,6 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/cli/follow/git_rules.h"
 #include "io/job.h"
 
 namespace quorate::cli::follow {
@@ -43,11 +42,6 @@ class Workspace {
     std::vector<std::string> flags;  // For `mesos deploy`.
     int64_t cpus = 0;
     int64_t mem = 0;  // In MiB.
-    Submodules submodules = {};
-    // Gets `submodules` with those of this checkout, before `mesos deploy`
-    // runs. The job waits for `resume`, which may be called at once.
-    std::function<void(const Submodules&, std::function<void()> resume)>
-        on_checkout = [](const auto&, const auto& resume) { resume(); };
   };
 
   using Output = std::function<void(absl::string_view)>;

@@ -391,6 +391,7 @@ http::Response StopProject(const Call& call) {
     counts[id] = 0;
   return ScaleProject(call, counts, [&](const Submitted& submitted) {
     call.engine.projects().OnStop(call.id, *submitted.change);
+    call.engine.commits().OnStop(call.id);
     return DeploymentResult(submitted);
   });
 }

@@ -247,6 +247,11 @@ void SaveSettings(const Call& call, const SourceRecord& settings) {
     // The submodules stay, because the repository may only have moved.
     record.clear_known_hosts();
   }
+  // New variables take effect at the end of a pause.
+  if (record.progress().is_paused() && !record.progress().is_cancelled() &&
+      !call.engine.commits().IsRolledBack(call.id) &&
+      record.variables() != settings.variables())
+    record.mutable_progress()->set_is_cut_short(true);
   // ReadSource sets all others.
   record.clear_repository();
   record.clear_interval_seconds();
@@ -393,8 +398,7 @@ http::Response PutSource(const Call& call) {
         "need --rights");
   absl::StatusOr<SourceRecord> source = ReadSource(call);
   if (!source.ok()) return ErrorResponse(source.status());
-  const absl::Status allowed =
-      CheckTeamHas(call, call.id, rights::Privilege::kContainers);
+  const absl::Status allowed = CheckFollowerAllowed(call, *source);
   if (!allowed.ok()) return ErrorResponse(allowed);
   if (call.query.Flag("dryRun"))
     return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });

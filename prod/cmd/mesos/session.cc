@@ -15,9 +15,12 @@
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/compose/image_builder.h"
 #include "prod/cmd/mesos/compose/local_sources.h"
+#include "prod/cmd/mesos/follow/branch_check.h"
+#include "prod/cmd/mesos/follow/checkout.h"
 #include "prod/environment.h"
 #include "prod/options/common.h"
 #include "prod/program.h"
+#include "prod/runtime/posix.h"
 #include "prod/security/secret_files.h"
 #include "prod/tls/flags.h"
 #include "prod/tls/network.h"
@@ -107,6 +110,19 @@ absl::StatusOr<cli::commands::ExportedImage> ProcessShell::BuildAndExport(
 
 std::shared_ptr<cli::compose::BuildSources> ProcessShell::NewBuildSources() {
   return std::make_shared<LocalSources>(loop_);
+}
+
+absl::StatusOr<std::map<std::string, std::string>>
+ProcessShell::UnfetchedPaths() {
+  const char* tree = std::getenv("QUORATE_SOURCE_ROOT");
+  return tree == nullptr ? Shell::UnfetchedPaths() : prod::UnfetchedPaths(tree);
+}
+
+absl::StatusOr<bool> ProcessShell::IsCommitOnBranch() {
+  const char* file = std::getenv(kBranchCheckVariable);
+  if (file == nullptr) return true;
+  ASSIGN_OR_RETURN(const std::string description, ReadSmallFile(file));
+  return RunBranchCheck(loop_, description);
 }
 
 absl::Status ProcessShell::FindServers(

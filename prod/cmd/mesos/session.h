@@ -41,6 +41,8 @@ class ProcessShell final : public cli::commands::Shell {
       const std::string& builder, const std::string& repository,
       const cli::compose::Build& build) override;
   std::shared_ptr<cli::compose::BuildSources> NewBuildSources() override;
+  absl::StatusOr<std::map<std::string, std::string>> UnfetchedPaths() override;
+  absl::StatusOr<bool> IsCommitOnBranch() override;
   absl::Status FindServers(const std::optional<std::string>& profile,
                            Servers& servers) override;
   absl::Status StoreMasters(const std::string& path,

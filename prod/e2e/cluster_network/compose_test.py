@@ -244,9 +244,9 @@ class ComposeTest(unittest.TestCase):
             self.assertIn(cause, self.mesos("deploy --dry-run .", status=1))
         own.stop()
         use(image + ":next")
-        self.assertIn("is not resolved", self.mesos("deploy --dry-run ."))
-        self.assertIn("cannot reach the registry",
-                      self.mesos("deploy .", status=1))
+        for command in "deploy --dry-run .", "deploy .":
+            self.assertIn("cannot reach the registry",
+                          self.mesos(command, status=1))
         self.assertEqual(self.net.tasks("/tags/app")[0]["id"], task)
         self.mesos("rollback tags")
         self.assertIn("V=one", self.mesos("exec app env"))

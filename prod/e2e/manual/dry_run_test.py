@@ -11,12 +11,13 @@ import unittest
 from unittest import mock
 
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
+from prod.e2e.images.registry import Registry, busybox_layer
 from prod.e2e.manual import examples
 from prod.local import cluster as local
 
 PROGRAMS = RUNFILES / "prod"
-# An agent would look such an image up outside this machine.
-NAMED_REGISTRY = re.compile(r"""(\bimage: *["']?)[\w-]+[.:][\w.:-]+/""")
+# An agent would look the manual's images up outside this machine.
+IMAGE = re.compile(r"""(\bimage: *["']?)(?:\$\{[^}]*\}|[\w./:@-])+""")
 REQUIRED_FLAGS = {
     "mesos-master": [],
     "mesos-agent": ["--master=127.0.0.1:5050"],
@@ -100,8 +101,11 @@ class DryRunTest(unittest.TestCase):
                          marathon_port=port + 2, chronos_port=port + 3),
             with_frameworks=("marathon", "chronos"))
         self.addCleanup(cluster.down)
-        # Nothing listens there, so a dry run only warns about each image.
-        with mock.patch.dict(os.environ, MESOS_DOCKER_REGISTRY=HOST + ":1",
+        registry = Registry(self.new_folder() / "registry")
+        self.addCleanup(registry.stop)
+        registry.push("example", [busybox_layer()], Cmd=["true"])
+        with mock.patch.dict(os.environ,
+                             MESOS_DOCKER_REGISTRY="http://" + registry.address,
                              MARATHON_ENABLE_FEATURES="secrets,gpu_resources"):
             cluster.up()
         servers = [f"--master={HOST}:{port}", f"--marathon={HOST}:{port + 2}",
@@ -128,7 +132,7 @@ class DryRunTest(unittest.TestCase):
                 file = (folder / name.lstrip("/")).resolve()
                 self.assertIn(folder.resolve(), file.parents, example.place)
                 file.parent.mkdir(parents=True, exist_ok=True)
-                file.write_text(NAMED_REGISTRY.sub(r"\1", content))
+                file.write_text(IMAGE.sub(r"\1example", content))
             for command in deploys:
                 with self.subTest(example.place):
                     flags = wanted - set(command)

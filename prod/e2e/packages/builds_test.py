@@ -120,7 +120,7 @@ class BuildsTest(unittest.TestCase):
             echo 'name: shop' >>pulled/compose.yaml""")
         self.assertIn("2", self.run_as(
             "shop", "cd pulled; mesos run --rm web cat /release").split())
-        self.assertIn("cannot tell whether the sources have changed",
+        self.assertIn("would build and push",
                       self.run_as("shop", "mesos deploy pulled --dry-run"))
         self.assertIn(founded.BUSYBOX, self.run_as(
             "shop", "mesos deploy pulled --dry-run --no-build"))

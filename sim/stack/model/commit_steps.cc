@@ -1,5 +1,7 @@
 // The user pushes commits, and overrules them. See followed.h.
 
+#include <utility>
+
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -46,8 +48,8 @@ void PushCommit(Model& m, Push kind) {
   if (kind == Push::kSlow) commit.build_time = 40s;
   if (kind == Push::kHangs) commit.build_time = std::chrono::days(9999);
   if (kind == Push::kFlaky) commit.failing_builds = 1;
-  if (kind == Push::kBroken) commit.failing_builds = 1 << 30;
   commit.lacks_submodule = kind == Push::kBroken && has_worked;
+  if (kind == Push::kBroken && !has_worked) commit.failing_builds = 1 << 30;
   if (kind == Push::kCrashes)
     commit.compose = GitServer::ComposeOf(number, "exit 1");
   // A commit that changes no service is no request for another migration.
@@ -82,10 +84,46 @@ void PushCommit(Model& m, Push kind) {
   }
 }
 
+// A force-push replaces a commit before its build can have ended.
+void WithdrawCommit(Model& m) {
+  Followed& news = m.followed;
+  const io::Instant pushed = m.now();
+  PushCommit(m, Push::kSlow);
+  m.stack.world.RunFor(m.Seconds(1, 30));
+  if (m.now() - pushed < news.git.commits.back().build_time) {
+    m.Note("the user withdraws commit " + news.git.head());
+    news.git.commits.back().is_withdrawn = true;
+    news.releases.at(HeadRelease(m)).is_cancelled = true;
+  }
+  PushCommit(m, Push::kGood);
+}
+
+// A colleague pushes while the project is stopped.
+void PushDuringStop(Model& m) {
+  Followed& news = m.followed;
+  TouchNews(m);
+  news.may_be_stopped = true;
+  if (!m.Run("stop news", FactsOfAll(m)).status.ok()) return;
+  PushCommit(m, Push::kGood);
+  m.stack.world.RunFor(m.Seconds(20, 40));
+  m.checks.Always("a commit starts no stopped project",
+                  news.releases.at(HeadRelease(m)).migrations.empty(),
+                  news.git.head());
+  news.may_be_stopped = !m.Run("start news", FactsOfAll(m)).status.ok();
+}
+
 bool PushAnyCommit(Model& m) {
   if (!m.is_authorized()) return false;
   if (m.Chance(10)) m.followed.git.down_until = m.now() + m.Seconds(1, 30);
   PushCommit(m, m.followed.releases.empty() ? Push::kGood : Push{m.Draw(0, 6)});
+  return true;
+}
+
+bool PushUnwantedCommit(Model& m) {
+  if (m.followed.releases.empty() || !m.is_authorized()) return false;
+  const bool is_at_rest = !m.followed.unsettled_since && m.checks.is_calm() &&
+                          m.Obstructions() == 0;
+  is_at_rest&& m.Chance(50) ? PushDuringStop(m) : WithdrawCommit(m);
   return true;
 }
 
@@ -135,11 +173,7 @@ bool ChangeFollowing(Model& m) {
     m.Run("follow news --git-credentials=/token --detach", facts);
   } else {
     AskForHead(m);
-    if (choice == 2) {
-      // A new source may leave a refused submodule out, with a warning.
-      for (auto& each : m.followed.git.commits) each.lacks_submodule = false;
-      m.Run("follow news --stop", facts);
-    }
+    if (choice == 2) m.Run("follow news --stop", facts);
     m.Run(choice == 2 ? kFollowNews : "follow news --now --detach", facts);
   }
   return true;
@@ -224,6 +258,8 @@ void SettleFollowed(Model& m) {
     AskForHead(m);
     m.Run(kFollowNews);
   }
+  if (std::exchange(news.may_be_stopped, false))
+    m.Run("start news --force", kDeploying | kMissing);
   const auto await = [&] {
     m.checks.Await("each commit comes to an end", 30min,
                    [&] { return FindCommitUnderWay(m); });
@@ -256,6 +292,7 @@ void SettleFollowed(Model& m) {
 
 std::vector<Step> CommitSteps() {
   return {{"step-push", 6, PushAnyCommit},
+          {"step-push-unwanted", 2, PushUnwantedCommit},
           {"step-roll-commit-back", 3, RollCommitBack},
           {"step-change-following", 3, ChangeFollowing}};
 }

@@ -33,6 +33,7 @@ struct Followed {
   std::map<int, Release> releases = {};  // The last one is the branch's.
   std::set<int> possible = {0};  // Those that may run in the end; 0 is none.
   bool may_be_overruled = false;
+  bool may_be_stopped = false;
   // When a step first touched the project after the last checkpoint.
   std::optional<io::Instant> unsettled_since = {};
 };

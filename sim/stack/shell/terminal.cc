@@ -122,6 +122,9 @@ class TerminalFiles final : public commands::UserFiles {
   absl::StatusOr<std::string> Read(const std::string& path) const override {
     return files_.Read(path);
   }
+  std::vector<Access> AccessOf(const std::string& path) const override {
+    return files_.AccessOf(path);
+  }
   absl::StatusOr<std::string> ReadUpTo(const std::optional<std::string>& path,
                                        size_t limit) const override {
     const absl::StatusOr<std::string> bytes = path ? Read(*path) : input_;
@@ -149,6 +152,20 @@ class TerminalFiles final : public commands::UserFiles {
  private:
   const cli::compose::Files& files_;
   const std::string input_;
+};
+
+class TerminalSources final : public cli::compose::MemorySources {
+ public:
+  explicit TerminalSources(const Terminal& terminal)
+      : MemorySources(terminal.files), registry_(terminal.default_registry) {}
+
+  std::map<std::string, std::string> PullSettingsOfHost() override {
+    if (registry_.empty()) return {};
+    return {{"registry", registry_}};
+  }
+
+ private:
+  const std::string registry_;
 };
 
 }  // namespace
@@ -230,12 +247,13 @@ class Terminal::Invocation : public commands::Shell {
   }
   std::shared_ptr<cli::compose::BuildSources> NewBuildSources() override {
     if (!terminal_.reuses_images) return nullptr;
-    return std::make_shared<cli::compose::MemorySources>(terminal_.files);
+    return std::make_shared<TerminalSources>(terminal_);
   }
   // An inline Dockerfile becomes the upper of two layers, and the command.
   absl::StatusOr<commands::ExportedImage> BuildAndExport(
       const std::string&, const std::string&,
       const cli::compose::Build& build) override {
+    RETURN_IF_ERROR(terminal_.before_build(build));
     std::map<std::string, std::string> blobs;
     const auto add = [&blobs](const std::string& bytes) {
       const std::string digest =
@@ -334,6 +352,12 @@ class Terminal::Background final : public Invocation, public io::Job {
     RunLoopUntil([&] { return clock().Now() >= end; });
     if (!succeeds) return absl::UnknownError("a step has failed");
     return Invocation::BuildAndExport(builder, repository, build);
+  }
+  absl::StatusOr<std::map<std::string, std::string>> UnfetchedPaths() override {
+    return command_.unfetched_paths;
+  }
+  absl::StatusOr<bool> IsCommitOnBranch() override {
+    return command_.is_on_branch();
   }
   absl::Status FindServers(const std::optional<std::string>&,
                            commands::Servers& servers) override {

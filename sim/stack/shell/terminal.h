@@ -66,6 +66,8 @@ struct BackgroundCommand {
   cli::compose::MemoryFiles files = {};
   io::Duration build_time = {};
   std::function<bool()> build_succeeds = [] { return true; };
+  std::map<std::string, std::string> unfetched_paths = {};
+  std::function<absl::StatusOr<bool>()> is_on_branch = [] { return true; };
 };
 
 class Terminal {
@@ -89,6 +91,10 @@ class Terminal {
   BackupSite backups;
   bool reuses_images = true;  // Otherwise every deployment builds, as in 3.3.
   bool builds_for_arm64 = false;  // Unless it is given a platform.
+  std::string default_registry;   // The agents' --docker_registry.
+  // An error fails the build.
+  std::function<absl::Status(const cli::compose::Build&)> before_build =
+      [](const cli::compose::Build&) { return absl::OkStatus(); };
 
   // Called when a command begins or prints, and before a request that changes
   // something. It must not run the world.

@@ -75,6 +75,11 @@ void Commits::Recover() {
         progress.state() == source.state() &&
         (source.state() != Source::DEPLOYING || Running(id) != nullptr)) {
       RetryLater(id, source);
+      // Up to release 3.5, a stop did not hold commits.
+      if (!projects_.Get(id).stopped.empty() && Running(id) == nullptr &&
+          !AwaitsHead(id) && !WillRetry(source) &&
+          HasNoInstances(ServicesOf(context_.state.catalog, id)))
+        OnStop(id);
       continue;
     }
     source.clear_progress();
@@ -392,6 +397,13 @@ void Commits::SetPaused(const std::string& id, bool is_paused) {
   Save(id, source);
 }
 
+void Commits::OnStop(const std::string& id) {
+  const Sources::Source* source = sources_.Find(id);
+  if (source != nullptr && source->record.has_repository() &&
+      !source->record.hold())
+    SetPaused(id, true);
+}
+
 void Commits::OnChange(const Change& change, const std::string& deployment_id) {
   for (const auto& [service, entry] : change.specs) {
     const std::string id = ProjectOf(entry.after ? entry.after : entry.before);
@@ -411,9 +423,17 @@ void Commits::OnDeploymentEnded(const DeploymentPlan& plan) {
   for (const auto& [service, entry] : plan.change->specs) {
     const RunSpecPtr now = context_.state.catalog.FindSpec(service);
     if (entry.before && entry.before->instances == 0 && now &&
-        now->instances > 0)
+        now->instances > 0 && !HasStoppedService(ProjectOf(now)))
       SetPaused(ProjectOf(now), false);
   }
+}
+
+// A user may start the database alone for its maintenance.
+bool Commits::HasStoppedService(const std::string& id) const {
+  return std::ranges::any_of(projects_.Get(id).stopped, [&](const auto& each) {
+    const RunSpecPtr spec = context_.state.catalog.FindSpec(each.first);
+    return spec && spec->instances == 0 && !RunsOnce(*spec);
+  });
 }
 
 void Commits::ForgetCutShort(const std::string& id) {

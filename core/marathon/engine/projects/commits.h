@@ -69,8 +69,11 @@ class Commits {
   // The same, also for a commit that the follower has yet to notice.
   void OverruleAllPushes(const std::string& id);
   void OnRollback(const std::string& id);
-  // No commit begins until a service has been started, or a user asks for one.
+  // No commit begins until the project has been started, or a user asks for
+  // one.
   void SetPaused(const std::string& id, bool is_paused);
+  // `mesos stop` has stopped the project, which no commit may start again.
+  void OnStop(const std::string& id);
   // Overrules if `change` defines, stops or removes a service, unless it is the
   // commit's own. It follows OnSubmitted.
   void OnChange(const Change& change, const std::string& deployment_id);
@@ -101,6 +104,8 @@ class Commits {
   void Begin(const std::string& id, Source& source, const std::string& commit);
   // The commit that a pause has interrupted is then not repeated after it.
   void ForgetCutShort(const std::string& id);
+  // Whether `mesos start` would still start a service.
+  bool HasStoppedService(const std::string& id) const;
   void OnHead(Source& source, const std::string& head) const;
   void OnBuildEnded(const std::string& id, Source& source, bool has_succeeded);
   absl::StatusOr<bool> RunStep(Operation& operation);

@@ -154,7 +154,13 @@ std::vector<LocalFiles::Access> LocalFiles::AccessOf(
     const std::string& path) const {
   struct stat info = {};
   if (stat(WithSourceVariables(path).c_str(), &info) != 0) return {};
-  std::vector<Access> all = {{info.st_mode & 0777, info.st_uid, info.st_gid}};
+  std::vector<Access> all;
+  const auto add = [&](const std::string& name) {
+    all.push_back(
+        {info.st_mode & 0777, info.st_uid, info.st_gid, name,
+         S_ISREG(info.st_mode) ? static_cast<uint64_t>(info.st_size) : 0});
+  };
+  add("");
   std::error_code error;
   for (fs::recursive_directory_iterator entry(path, error), end;
        !error && entry != end && all.size() <= volumes::kMaxFileEntries;
@@ -162,7 +168,7 @@ std::vector<LocalFiles::Access> LocalFiles::AccessOf(
     if (entry->path().filename() == ".git") {
       entry.disable_recursion_pending();
     } else if (lstat(entry->path().c_str(), &info) == 0) {
-      all.push_back({info.st_mode & 0777, info.st_uid, info.st_gid});
+      add(entry->path().lexically_relative(path));
     }
   }
   return all;

@@ -15,6 +15,7 @@
 #include "absl/strings/strip.h"
 #include "core/cli/follow/git_rules.h"
 #include "io/status_macros.h"
+#include "prod/cmd/mesos/follow/branch_check.h"
 #include "prod/cmd/mesos/follow/checkout.h"
 #include "prod/cmd/mesos/follow/job_processes.h"
 #include "prod/containers/tools/files.h"
@@ -56,7 +57,7 @@ class GitWorkspace final : public follow::Workspace {
 
   absl::Status MakeFiles() {
     for (std::string* file :
-         {&variables_file_, &look_.settings, &look_.known_hosts,
+         {&variables_file_, &branch_file_, &look_.settings, &look_.known_hosts,
           &fetch_.settings, &fetch_.known_hosts}) {
       ASSIGN_OR_RETURN(*file, FileInMemory(""));
     }
@@ -183,7 +184,9 @@ class GitWorkspace final : public follow::Workspace {
     ASSIGN_OR_RETURN(git_, PrepareGit(wanted_.remote, fetch_));
     git_ = With(git_, {"--git-dir=" + git_directory_, "--work-tree=" + tree_});
     git_.directory = tree_;
-    return absl::OkStatus();
+    return WriteFileWithMode(
+        branch_file_,
+        DescribeBranchCheck(git_, wanted_.remote.branch, wanted_.commit), 0600);
   }
 
   void Start(bool is_shallow) {
@@ -248,15 +251,16 @@ class GitWorkspace final : public follow::Workspace {
   }
 
   void OnSubmodule(const std::string& directory, const ToolResult& result) {
-    const std::string path = directory.substr(tree_.size() + 1);
+    if (result.status.ok()) return FetchSubmodulesOf(directory);
+    // `mesos deploy` fails if the project uses this submodule.
     std::error_code error;
-    const bool is_empty = std::filesystem::is_empty(directory, error);
-    if (result.status.ok()) {
-      if (!is_empty) wanted_.submodules.Add(path);
-      return FetchSubmodulesOf(directory);
-    }
-    if (is_empty && wanted_.submodules.MayStayEmpty(path, result.errors))
+    if (std::filesystem::is_empty(directory, error) &&
+        follow::IsCloneRefused(result.errors)) {
+      output_(absl::StrCat("note: the submodule ",
+                           directory.substr(tree_.size() + 1),
+                           " stays empty: ", InOneLine(result.status), "\n"));
       return FetchNextSubmodule();
+    }
     RetryOrFail(
         "cannot fetch a submodule; let the credentials read it, or leave it "
         "out with 'update = none' in .gitmodules",
@@ -269,7 +273,7 @@ class GitWorkspace final : public follow::Workspace {
     if (!keys.ok()) return Fail(InOneLine(keys.status()));
     new_host_keys_ =
         std::string(absl::StripPrefix(*keys, wanted_.remote.known_hosts));
-    wanted_.on_checkout(wanted_.submodules, [this] { RunDeploy(); });
+    RunDeploy();
   }
 
   // Runs the commands in turn, and passes the last one's output on.
@@ -333,6 +337,9 @@ class GitWorkspace final : public follow::Workspace {
         .on_output = output_};
     for (const Words& more : {options_.environment, BuilderVariables()})
       call.environment.insert(call.environment.end(), more.begin(), more.end());
+    if (!wanted_.commit.empty())
+      call.environment.push_back(
+          absl::StrCat(kBranchCheckVariable, "=", branch_file_));
     processes_.Run(With(call, wanted_.flags), [this](const ToolResult& result) {
       if (!result.status.ok() && (result.output.empty() || result.signal != 0))
         return Fail("\n'mesos deploy' has ended early: " +
@@ -358,6 +365,7 @@ class GitWorkspace final : public follow::Workspace {
   ToolRunner reporter_;
   JobProcesses processes_;
   std::string variables_file_;
+  std::string branch_file_;
   std::string key_file_ = "none";
   SshFiles look_;
   SshFiles fetch_;

@@ -1,10 +1,12 @@
 // Lets workspace_test.py call a workspace in the working directory.
 //
 // usage: workspace_driver plain|confined PROGRAM CREDENTIALS [FLAG...]
+//        workspace_driver check
 //
 // Each request has "URL|BRANCH|KNOWN_HOSTS|COMMIT|VARIABLES", and asks for the
 // head if it has no commit. Requests and answers end with a zero byte. A
-// deployment is cancelled when it prints "cancel me".
+// deployment is cancelled when it prints "cancel me". In a deployment, the
+// second form checks the branch as `mesos deploy` does.
 
 #include <glog/logging.h>
 
@@ -15,8 +17,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
+#include "prod/cmd/mesos/follow/branch_check.h"
 #include "prod/cmd/mesos/follow/confinement.h"
 #include "prod/cmd/mesos/follow/git_workspace.h"
+#include "prod/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {
@@ -48,6 +52,13 @@ void Answer(EventLoop& loop, Workspace& workspace,
 
 void Serve(const std::vector<std::string>& words) {
   EventLoop loop;
+  if (words.at(1) == "check") {
+    const auto description = ReadSmallFile(std::getenv(kBranchCheckVariable));
+    std::cout << (RunBranchCheck(loop, description.value()).value()
+                      ? "on the branch\n"
+                      : "withdrawn\n");
+    return;
+  }
   GitWorkspaceOptions options = {.program = words.at(2),
                                  .credentials = words.at(3)};
   if (words[1] == "confined") {
@@ -60,19 +71,13 @@ void Serve(const std::vector<std::string>& words) {
   options.home = std::filesystem::current_path();
   setenv("HOME", options.home.c_str(), 1);
   const auto workspace = NewGitWorkspace(loop, options).value();
-  cli::follow::Submodules stored;
   for (std::string line; std::getline(std::cin, line, '\0');) {
     const std::vector<std::string> parts = absl::StrSplit(line, '|');
     Answer(loop, *workspace,
            {.remote = {parts.at(0), parts.at(1), parts.at(2)},
             .commit = parts.at(3),
             .variables = parts.at(4),
-            .flags = {words.begin() + 4, words.end()},
-            .submodules = stored,
-            .on_checkout = [&](const auto& found, const auto& resume) {
-              stored = found;
-              resume();
-            }});
+            .flags = {words.begin() + 4, words.end()}});
   }
 }
 

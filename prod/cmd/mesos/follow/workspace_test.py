@@ -95,9 +95,9 @@ class WorkspaceTest(unittest.TestCase):
         self.start()
         for url, expected in (("../lib", "^word\npinned\nok"),
                               ("git@127.0.0.1:lib", "^word\npinned\nok"),
-                              (other.url, "403.*\nfailed"),
-                              (other.tree, "'file' not allowed.*\nfailed"),
-                              (f"{other.url}\nupdate=none", "empty.*: lib\n")):
+                              (other.url, "lib stays empty.*403"),
+                              (other.tree, "stays empty.*'file' not allowed"),
+                              (f"{other.url}\nupdate=none", "No such file")):
             self.assertRegex(self.deploy("ls -A lib; cat lib/word", {
                 ".gitmodules": f'[submodule "lib"]\npath=lib\nurl={url}\n'}),
                 expected)
@@ -112,19 +112,51 @@ class WorkspaceTest(unittest.TestCase):
             closed.bind(("127.0.0.1", 0))
             down = f"http://127.0.0.1:{closed.getsockname()[1]}/lib"
             for url, expected in ((down, "cannot fetch a sub.*\nfailed"),
-                                  (other.url, "empty.*: private\npinned\nok")):
+                                  (other.url, "private stays.*\npinned\nok")):
                 self.assertRegex(self.deploy("cat lib/word", {
                     ".gitmodules": '[submodule "a"]\npath=lib\nurl=../lib\n'
                     f'[submodule "b"]\npath=private\nurl={url}\n'}), expected)
 
-    def test_what_is_left_out_is_named(self):
-        self.link("stray", "1" * 40)
+    def test_the_committed_variables_are_named(self):
         self.start()
         self.assertRegex(
-            self.deploy("cat .env", {
-                "logo.png": "version https://git-lfs.github.com/spec/v1\n",
-                ".env": "A=committed\n"}, variables="A=stored"),
-            r"\.env.*\n.*LFS.*: logo.png\n.*empty.*: stray\nA=committed\nok")
+            self.deploy("cat .env", {".env": "A=committed\n"},
+                        variables="A=stored"), r"\.env.*\nA=committed\nok")
+
+    def test_what_is_not_fetched_fails_only_its_users(self):
+        self.link("stray", "1" * 40)
+        self.program = MESOS
+        self.start(flags=["--print", "--project=blog"])
+        pointer = "logo.png, which is only a pointer.*\nfailed$"
+        empty = "stray, which is an empty submodule.*\nfailed$"
+        for keys, ignored, expected in (
+                ("image: web", "", "ok$"),
+                ("image: web, volumes: ['./logo.png:/a:ro']", "", pointer),
+                ("image: web, volumes: ['./stray:/a']", "", empty),
+                ("build: .", "stray", pointer),
+                ("build: .", "*.png", empty),
+                ("build: .", "*.png\nstray", "ok$")):
+            self.assertRegex(self.deploy("", {
+                "compose.yaml": f"services: {{web: {{{keys}}}}}",
+                "Dockerfile": "FROM scratch\nCOPY . /",
+                ".dockerignore": ignored,
+                "logo.png": "version https://git-lfs.github.com/spec/v1\n"}),
+                expected)
+
+    def test_a_commit_is_on_its_branch_until_a_force_push(self):
+        self.start()
+        script = f"{DRIVER} check"
+        first = self.server.commit({"script": script, "word": "1"})
+        second = self.server.commit({"word": "2"})
+        self.assertEqual(self.ask(second), "on the branch\nok")
+        self.server.commit({"word": "3"})
+        self.server.commit({"word": "4"})
+        self.assertEqual(self.ask(second), "on the branch\nok")
+        self.server.git("reset", "--hard", first)
+        self.assertEqual(self.ask(second), "withdrawn\nok")
+        self.server.commit({"word": "5"})
+        self.assertEqual(self.ask(second), "withdrawn\nok")
+        self.assertEqual(self.ask(first), "on the branch\nok")
 
     def test_compose_gets_the_variables_and_the_commit(self):
         self.program = MESOS
