@@ -70,6 +70,16 @@ _OF_3_4 = {
         "which might still run.",
 }
 _OF_3_5 = {
+    "prod.e2e.cluster_network.compose_test.ComposeTest."
+    "test_a_tag_is_resolved_once_and_pulled_on_request":
+        "A dry run passed although no host could reach the registry.",
+    "prod.e2e.manual.dry_run_test.DryRunTest.test_definitions_are_accepted":
+        "A dry run passed although no host could reach the registry.",
+    "prod.e2e.packages.builds_test.BuildsTest.test_builds":
+        "A dry run assumed that the sources of a build were unchanged.",
+    "prod.e2e.packages.remedies_test.RemediesTest."
+    "test_each_works_in_the_state_that_advises_it":
+        "An upgrade dropped what a container had written to a mounted file.",
     "prod.e2e.marathon_haproxy.acme_test.AcmeTest."
     "test_one_certificate_reaches_all_balancers_and_lasts":
         "A site that redirects to HTTPS was at first served in plain HTTP.",
