@@ -55,7 +55,7 @@ struct TwoChronoses {
         old(world, cluster, GroupNamed("Old"), chronos::NewFactory({})),
         current(world, cluster, GroupNamed("New"), chronos::NewFactory({})),
         client(world, cluster.network()),
-        laptop(world, cluster.network(), "laptop", "192.0.2.9"),
+        laptop(world, cluster.network(), "laptop", "192.168.0.9"),
         runs(world),
         slots(slots) {
     for (sim::AgentNode* agent : cluster.agents()) runs.Watch(*agent);

@@ -18,7 +18,7 @@ FILTERED_ROUTES = {
     "/state", "/state.json", "/state-summary", "/slaves", "/frameworks",
     "/tasks", "/tasks.json", "/roles", "/quorum", "/why", "/maintenance/drains",
     "GET /weights", "GET /quota", "/tokens", "/tokens/*", "/token-hashes",
-    "/tickets/logs", "/tickets/exec",
+    "/tickets/logs", "/tickets/exec", "/trusted-networks",
     "/hosts", "GET /secrets", "GET /images/*", "/v2"}
 FILTERED_CALLS = {
     "GET_HEALTH", "GET_VERSION", "GET_MASTER", "GET_AGENT", "GET_LOGGING_LEVEL",
