@@ -117,7 +117,7 @@ class DemoTest(fixture.WalkTest):
              f"mesos follow wiki git://{HOST}/blog"],
             cwd=self.home, text=True, capture_output=True, timeout=60)
         self.assertIn("listens only on loopback", refused.stderr)
-        self.assertIn("privileges+=builds", refused.stderr)
+        self.assertIn("needs 'builds'", refused.stderr)
 
     def test_secrets_need_a_login_beyond_loopback(self):
         key = self.home / "key"
