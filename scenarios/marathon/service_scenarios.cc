@@ -197,11 +197,11 @@ SCENARIO(Service, DataInAnImagesVolumeWaitsForItsHostUntilALabelGivesItUp) {
     node->Restart();
   }
   world.RunFor(1min);
-  DeployService(world, c, kShopWeb, kServiceStopsFirst);
+  DeployService(world, c, kShopWeb, "'instances': 1");
   c.Running(kShopWeb).at(0)->agent->LosePower();
   world.RunFor(30s);
   EXPECT_NOW(c.Starts(kShopWeb).size() == 1);
-  PutService(c, kShopWeb, kServiceStopsFirst,
+  PutService(c, kShopWeb, "'instances': 1",
              world.seed() % 2 == 0 ? "'QUORATE_LOST_HOST': 'replace'"
                                    : "'QUORATE_IMAGE_VOLUMES': 'discard'");
   EXPECT_SOON(c.Starts(kShopWeb).size() == 2, 10s);

@@ -79,7 +79,8 @@ bool MarathonIsInMotion(SimulatedCluster& cluster) {
 bool ChronosIsInMotion(SimulatedCluster& cluster) {
   for (const auto& [name, job] : cluster.chronos().engine().table().jobs()) {
     for (const auto& [number, run] : job.open_runs) {
-      if (run.state() != chronos::Run::QUEUED && run.wake_ms() != 0)
+      if (run.state() != chronos::Run::QUEUED && run.wake_ms() != 0 &&
+          !job.IsBlockedBy(run))
         return true;
     }
   }
@@ -182,6 +183,11 @@ std::map<std::string, JobResult> JobsOf(SimulatedCluster& cluster) {
         result.set_reason(run.reason());
     }
     if (result.waiting() > 0) result.set_reason("no offer fits the job");
+    for (const auto& [number, run] : job.open_runs) {
+      if (!job.IsBlockedBy(run)) continue;
+      result.set_waiting(result.waiting() + 1);
+      result.set_reason("it waits until the lost host of its run is retired");
+    }
   }
   return results;
 }

@@ -282,14 +282,14 @@ TEST_F(WhatIfTest, ADayOfJobs) {
   EXPECT_EQ(job.missed(), 3);
 }
 
-TEST_F(WhatIfTest, ARunIsLostWithItsAgent) {
+TEST_F(WhatIfTest, AJobWaitsForTheLostAgentOfItsRun) {
   sample_.AddRecord("job", R"({"name":"long","command":"run","retries":0,)"
                            R"("schedule":"R/2026-03-02T00:00:00Z/P1D"})");
   sample_.AddTask("chronos", "ct:1:0:long:", "node1", 1);
   options_.times.run = std::chrono::hours(1);
   ASSERT_TRUE(Gives(DEGRADED, "- lose: node1"));
   ASSERT_EQ(outcome().jobs_size(), 1);
-  EXPECT_EQ(outcome().jobs(0).failed(), 1);
+  EXPECT_EQ(outcome().jobs(0).waiting(), 1);
 }
 
 TEST_F(WhatIfTest, WhatWasAlreadyMissingIsShownButNotBlamedOnTheEvents) {

@@ -345,6 +345,16 @@ TEST(TaskTest, UnreachableRunIsGivenUpOnlyOnceItsJobIsConcurrent) {
   EXPECT_EQ(e.Outcomes("a").substr(0, 4), "lost");
 }
 
+TEST(TaskTest, RunThatIsMissedBehindAnUnreachableOneNamesTheRemedy) {
+  TestEngine e;
+  e.Post(kHourly);
+  e.Launch();
+  e.Report("a", mesos::v1::TASK_UNREACHABLE);
+  e.AdvanceBy(kHour);
+  EXPECT_EQ(e.Outcomes("a"), "running missed");
+  EXPECT_NE(Reason(e, "a").find("--mark_gone"), std::string::npos);
+}
+
 TEST(TaskTest, RestoreRepeatsNoRunThatWasDueSinceTheBackup) {
   TestEngine e;
   e.Post(kHourly);

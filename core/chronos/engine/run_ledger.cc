@@ -125,9 +125,16 @@ bool RunLedger::IsKnownToRun(const Job& job, Millis now) const {
 
 void RunLedger::Admit(Job& job, Run& run, Millis now) {
   if (!job.definition.concurrent() && IsKnownToRun(job, now)) {
-    Record(job, run, Run::MISSED,
-           "an earlier run was still running and the job is not concurrent",
-           now);
+    std::string reason =
+        "an earlier run was still running and the job is not concurrent";
+    for (const auto& [number, earlier] : job.open_runs) {
+      if (job.IsBlockedBy(earlier)) {
+        absl::StrAppend(&reason, "; that run is on the silent host ",
+                        LastAttempt(earlier).hostname(), ", so ",
+                        RemedyForUnreachable(earlier));
+      }
+    }
+    Record(job, run, Run::MISSED, reason, now);
   } else if (job.open_runs.size() > kMaxOpenRuns) {
     Record(job, run, Run::MISSED,
            absl::StrCat("the job had ", kMaxOpenRuns, " unfinished runs"), now);

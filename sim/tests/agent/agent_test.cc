@@ -519,7 +519,7 @@ TEST(AgentTest, ShutDownUnregistersAndForgets) {
   w.agent_process->Run([&] { w.agent()->ShutDown(); });
   ASSERT_TRUE(w.RunUntil(
       [&] { return Count(w, wire::AgentMessage::kUnregisterAgent) == 1; }));
-  EXPECT_TRUE(w.agent()->workload().frameworks().empty());
+  EXPECT_TRUE(w.agent()->view().tasks.empty());
   ASSERT_TRUE(w.RunUntil([&] { return !w.agent_process->alive(); }));
   EXPECT_EQ(w.agent_process->ended()->code, io::kExitOk);
   EXPECT_EQ(Count(w, wire::AgentMessage::kUnregisterAgent), 1);
