@@ -1,10 +1,12 @@
 // What commands do after edits that keep the containers, and beside other
 // deployments or a lost server.
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/client/codes.h"
+#include "core/crypto/secret.h"
 #include "core/json/copy.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/marathon.h"
@@ -380,13 +382,15 @@ SCENARIO(Commands, TheNameOfASecretIsKeyedUnlessItsValueIsStored) {
                 flags)
         .output;
   };
-  // Anyone can compute the name that --print shows.
+  // Anyone can compute this name, which has no key.
   const auto guess = [&](const std::string& value) {
     s.stack.mesos.files["/kiosk/key"] = value;
-    const std::string printed = deploy("--print");
-    return printed.substr(printed.find("kiosk/key."), sizeof("kiosk/key.") + 7);
+    return "kiosk/key." +
+           absl::BytesToHexString(auth::DeriveKeys(value, "kiosk/key.", 65536)
+                                      .stored_key.substr(0, 4));
   };
   const std::string horse = guess("horse");
+  EXPECT_NOW(absl::StrContains(deploy("--print"), "kiosk/key.xxxxxxxx"));
   deploy("");
   EXPECT_NOW(s.kiosk.Says("secret list", "kiosk/key."));
   EXPECT_NOW(!s.kiosk.Says("secret list", horse));

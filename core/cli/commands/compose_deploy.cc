@@ -343,7 +343,16 @@ void ComposeDeploy::InspectMaster() {
 // Returns whether it has got any. A dry run needs no right to the secrets, and
 // no master.
 bool ComposeDeploy::AskForSecretNames() {
-  if (translation_.secrets.empty() || !session_.HasMaster()) return false;
+  if (translation_.secrets.empty()) return false;
+  // A hash without the masters' key would let a reader test guesses.
+  if (print_) {
+    for (const auto& [name, value] : translation_.secrets) {
+      const std::string stem = name.substr(0, name.rfind('.') + 1);
+      options_.secret_names[stem + value] = stem + "xxxxxxxx";
+    }
+    return true;
+  }
+  if (!session_.HasMaster()) return false;
   if (!has_keyed_names_ && !dry_run_) {
     const auto list = AskThroughFailover(session_, {.target = "/secrets"});
     if (absl::IsUnavailable(list.status())) session_.Check(list);
@@ -462,7 +471,7 @@ std::vector<Definition> ComposeDeploy::Definitions() {
     LookUpHostPaths(session_, group, translation_, options_);
     translate();
   }
-  if (!print_ && report_.ok() && AskForSecretNames()) translate();
+  if (report_.ok() && AskForSecretNames()) translate();
   FailOnErrors();
   const auto define = [&](Definition::Kind kind, const json::Value& value) {
     return Definition{kind, std::string(value["id"].AsString()),

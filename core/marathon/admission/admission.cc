@@ -128,6 +128,8 @@ constexpr AdmissionCheck kDefinitionChecks[] = {
     {CheckAbandonedVolumes, "abandoned-volume"},
     {CheckInheritedVolumes, "inherited-volume"},
     {CheckRestoredMounts, "deleted-volume"},
+    // No service drops what it has written to an uploaded file.
+    {CheckWrittenFiles, "written-files"},
     // No volume gets a second writer: later, in the same change, or because a
     // service was renamed.
     {CheckEarlierWriters, "earlier-writer"},
@@ -184,11 +186,9 @@ constexpr AdmissionCheck kAnnouncements[] = {
     {AnnounceLeftData, "left-data"},
     // It gives its present data to an earlier image.
     {AnnounceDowngrades, kDowngradeCode},
-    // It gives up the files of its containers, loses them, or loses its changes
-    // of uploaded ones.
+    // It gives up the files of its containers, or loses them.
     {AnnounceDisposableFiles, "disposable-files"},
     {AnnounceLostFiles, "lost-files"},
-    {AnnounceWrittenFiles, "written-files"},
     // It starts on a volume without data, or on another host than its files.
     {AnnounceNewVolumes, "new-volume"},
     {AnnounceFilesOnClosedHosts, "files-on-closed-host"},

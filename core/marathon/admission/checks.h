@@ -26,7 +26,7 @@ void CheckVolumeHosts(Review& review);
 void AnnounceLeftData(Review& review);
 void AnnounceDisposableFiles(Review& review);
 void AnnounceLostFiles(Review& review);
-void AnnounceWrittenFiles(Review& review);
+void CheckWrittenFiles(Review& review);
 void AnnounceNewVolumes(Review& review);
 
 // outages.cc

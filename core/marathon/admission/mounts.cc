@@ -555,7 +555,7 @@ void AnnounceLostFiles(Review& review) {
   }
 }
 
-void AnnounceWrittenFiles(Review& review) {
+void CheckWrittenFiles(Review& review) {
   for (const auto& [id, entry] : review.change.specs) {
     if (!entry.before ||
         (entry.after && !ConfigDiffers(*entry.before, *entry.after)))

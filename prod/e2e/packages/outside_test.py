@@ -35,10 +35,10 @@ class OutsideTest(unittest.TestCase):
         self.assertEqual(self.host.mesos("exec shop/web cat /word"), "own")
         self.assertIn("nothing to change", run(self.host, deploy))
         # Only the masters can compute the name of the secret.
-        guessed = json.loads(self.host.run(
+        printed = json.loads(self.host.run(
             deploy + " --print"))[0]["secrets"]["secret0"]["source"]
         self.assertRegex(self.host.mesos("secret list"), r"shop/key\.\w{8}")
-        self.assertNotIn(guessed, self.host.mesos("secret list"))
+        self.assertEqual(printed, "shop/key.xxxxxxxx")
 
         git = self.enterContext(
             git_server.GitServer(self.site.directory / "blog"))
