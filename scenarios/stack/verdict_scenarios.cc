@@ -592,5 +592,18 @@ SCENARIO(ExitStatus, ASideServiceFailsOtherChangesOnlyIfItHasNeverWorked) {
   EXPECT_NOW(deploy("exit 1", 4).code == 3);
 }
 
+SCENARIO(ExitStatus, TheStopOfAJobWaitsForTheEndOfItsRun) {
+  CalmKiosk s(world);
+  s.stack.mesos.files["/job.json"] = R"({"name": "kiosk-bill",
+      "command": "trap '' TERM; sleep 1000",
+      "schedule": "R1/2099-01-01T00:00:00Z/P1D"})";
+  REQUIRE_NOW(s.Does("deploy /job.json"));
+  REQUIRE_NOW(s.Does("run kiosk-bill --detach"));
+  world.RunFor(20s);
+  EXPECT_NOW(s.kiosk.Run("stop kiosk-bill --wait=1s").code == 3);
+  EXPECT_NOW(s.Does("stop kiosk-bill"));
+  EXPECT_NOW(s.kiosk.Says("history kiosk-bill", "killed"));
+}
+
 }  // namespace
 }  // namespace quorate::scenarios

@@ -1,5 +1,6 @@
 #include "core/cli/commands/change_commands.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -39,7 +40,9 @@ constexpr char kScaleUsage[] = R"(usage: mesos scale [flags] NAME INSTANCES
 example: mesos scale shop/web 3
 
 Sets the number of instances of a service. If a new instance fails, the earlier
-number is restored, and the command exits with 3.
+number is restored, and the command exits with 3. If the service has an earlier
+fault, such as an unreachable port, scaling up keeps the new number and also
+exits with 3.
 
   --pull            then upgrades a service with 'pull_policy: always' whose tag
                     has moved, which drops its files outside volumes
@@ -97,6 +100,8 @@ whether to take the project of this directory, so a script must give it.
   --replace-volumes lets a service leave the volume that has its data, or start
                     on one that was deleted since
 )";
+
+constexpr char kNothingChanged[] = "dry run: nothing was changed";
 
 [[noreturn]] void SubmitChange(Session& session, const Workload& app,
                                const char* method, const std::string& target,
@@ -207,14 +212,45 @@ std::string DescribeRollback(const client::RollbackChoice& choice,
                  : "");
 }
 
-[[noreturn]] void DeleteAtChronos(Session& session, const std::string& target,
-                                  const std::string& effect,
-                                  const DeployOptions& options) {
-  if (!options.dry_run) {
-    session.Check(session.Chronos({.method = "DELETE", .target = target}));
+// Waits for the runs of `job` up to the number `last`. Later ones are those
+// that its schedule has started since.
+void AwaitEndOfRuns(Session& session, const Workload& job, uint64_t last,
+                    std::optional<io::Duration> wait) {
+  const io::Instant began = session.clock().Now();
+  for (std::string shown;; session.Sleep(Deployer::kPollInterval)) {
+    const auto history = session.Check(
+        ThroughFailover(session, [&] { return FetchRuns(session, job); }));
+    const auto open = std::ranges::find_if(history.runs, [&](const auto& run) {
+      return run.number <= last && !run.has_ended();
+    });
+    if (open == history.runs.end()) return;
+    const std::string line = Printable(absl::StrCat(
+        "job ", job.id, ": run ", open->number, " has not ended yet",
+        open->attempts.empty()
+            ? ""
+            : " on " + session.HostName(open->attempts.back().host)));
+    if (wait && session.clock().Now() - began >= *wait) {
+      ExitWith(session, {.kind = DeployResult::Kind::kFailed,
+                         .message = line + "; Chronos goes on stopping it",
+                         .codes = {client::kUnfinishedCode}});
+    }
+    if (line != shown) session.Progress(shown = line);
   }
-  ExitWith(session, {.message = options.dry_run ? "dry run: nothing was changed"
-                                                : effect});
+}
+
+[[noreturn]] void StopRuns(Session& session, const Workload& job,
+                           const DeployOptions& options) {
+  if (options.dry_run) ExitWith(session, {.message = kNothingChanged});
+  const auto before = session.Check(FetchRuns(session, job));
+  session.Check(session.Chronos(
+      {.method = "DELETE",
+       .target = "/v1/scheduler/task/kill/" + http::PercentEncode(job.id)}));
+  if (!options.detach && !before.runs.empty())
+    AwaitEndOfRuns(session, job, before.runs.front().number, options.wait);
+  ExitWith(session, {.message = absl::StrCat(
+                         "the runs of job ", job.id,
+                         options.detach ? " are being ended" : " have ended",
+                         "; its schedule stays")});
 }
 
 struct RunRequest {
@@ -442,11 +478,7 @@ void Stop(Session& session) {
   }
   const Workload& workload = *found;
   if (!workload.is_job()) SetInstances(session, workload, 0, flags.options());
-  DeleteAtChronos(session,
-                  "/v1/scheduler/task/kill/" + http::PercentEncode(workload.id),
-                  absl::StrCat("the runs of job ", workload.id,
-                               " are being ended; its schedule stays"),
-                  flags.options());
+  StopRuns(session, workload, flags.options());
 }
 
 void Delete(Session& session) {
@@ -479,11 +511,12 @@ void Delete(Session& session) {
   if (!workload.is_job()) {
     SubmitChange(session, workload, "DELETE", "?", "", flags.options());
   }
-  DeleteAtChronos(session,
-                  workload.Path() +
-                      (flags.options().force ? "?force=true" : "?force=false"),
-                  absl::StrCat("job ", workload.id, " deleted"),
-                  flags.options());
+  if (flags.options().dry_run) ExitWith(session, {.message = kNothingChanged});
+  session.Check(session.Chronos(
+      {.method = "DELETE",
+       .target = workload.Path() +
+                 (flags.options().force ? "?force=true" : "?force=false")}));
+  ExitWith(session, {.message = absl::StrCat("job ", workload.id, " deleted")});
 }
 
 void Rollback(Session& session) {
