@@ -39,7 +39,7 @@ absl::Status ErrorOf(int status, const Refusal& body) {
     message = absl::StrCat(
         "deployment ", text::Escaped(body.deployments[0].id),
         " is still running on the same apps; wait for it, or use --force to "
-        "cancel it");
+        "change these now, while it goes on with its others");
   }
   if (!body.detail.empty()) {
     absl::StrAppend(&message, ": ", text::Escaped(body.detail));
@@ -115,8 +115,11 @@ absl::StatusOr<json::Value> Interpret(
   }
   const auto deployment = response->headers.Get("Marathon-Deployment-Id");
   if (!deployment) return body;
-  return json::Value(json::Value::Object{
-      {"deploymentId", json::Value(std::string(*deployment))}});
+  json::Value::Object accepted = {
+      {"deploymentId", json::Value(std::string(*deployment))}};
+  if (body.ok() && !(*body)["version"].is_null())
+    accepted.insert(accepted.end(), {"version", (*body)["version"]});
+  return json::Value(std::move(accepted));
 }
 
 std::vector<Origin> OriginsAt(const std::vector<io::Endpoint>& servers) {

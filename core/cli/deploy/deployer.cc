@@ -542,12 +542,13 @@ void Deployer::OnProgress(
 bool Deployer::HasFinishedOwnPart(
     const client::Answer<client::DeploymentProgress>& progress) const {
   const absl::string_view began = progress.source["version"].AsString();
+  // A launch of the stable version beside canaries has no reason.
+  const auto is_awaited = [this](const client::AppSummary& app) {
+    return IsInFile(app) && (!app.reason.empty() || app.outdated > 0 ||
+                             app.running != app.instances);
+  };
   return failure_.empty() && !began.empty() && began < accepted_version_ &&
-         std::ranges::none_of(
-             progress.actions,
-             [&](const auto& app) {
-               return IsInFile(app) && !app.reason.empty();
-             });
+         std::ranges::none_of(progress.actions, is_awaited);
 }
 
 // Marathon's timestamps are ordered like their texts.
