@@ -63,8 +63,11 @@ class PublicCluster {
 
   // Restarts the masters with these --trusted_networks.
   void Trust(const std::vector<std::string>& networks) {
-    const auto config = std::make_shared<const auth::Config>(
-        auth::Config{.trusted_networks = networks});
+    Secure({.trusted_networks = networks});
+  }
+
+  void Secure(const auth::Config& security) {
+    const auto config = std::make_shared<const auth::Config>(security);
     for (const auto& master : masters_) {
       master->ChangeFlags([&](auto& flags) { flags.security = config; });
       master->Kill();
@@ -229,6 +232,40 @@ SCENARIO(Perimeter, AnAgentFollowsTheMastersFlag) {
   EXPECT_SOON(c.IsRegistered(), 3min);
   world.RunFor(15s);
   EXPECT_NOW(c.Get(trusted, c.agent().address()).status == 200);
+}
+
+// An agent without a login cannot read the list of masters that require one. It
+// serves the leader and its own flag's addresses, and refuses others for good.
+SCENARIO(Perimeter, AnAgentThatIsDeniedTheListUsesItsOwnFlag) {
+  PublicCluster c(world, {});
+  c.Secure({.credentials = auth::Source{"admin secret"},
+            .http_readonly = true,
+            .trusted_networks = {"198.51.100.0/24"}});
+  EXPECT_SOON(c.IsRegistered(), 2min);
+  world.RunFor(15s);
+  const http::Response answer = c.Get(c.stranger(), c.agent().address());
+  EXPECT_NOW(answer.status == 403);
+  EXPECT_NOW(absl::StrContains(answer.body, "this program"));
+
+  sim::MasterNode& leader = c.AwaitLeader();
+  sim::Process& process = *leader.process();
+  http::ClientConnection connection(process.clock(), process.network(),
+                                    c.agent().address(), {});
+  int status = 0;
+  connection.Send({.target = "/version"}, [&status](const auto& response) {
+    status = response.ok() ? response->status : -1;
+  });
+  EXPECT_SOON(status != 0, 1min);
+  EXPECT_NOW(status == 200);
+
+  c.agent().ChangeFlags([](auto& flags) {
+    flags.security = std::make_shared<const auth::Config>(
+        auth::Config{.trusted_networks = {"192.0.2.9"}});
+  });
+  c.agent().Kill();
+  c.agent().Restart();
+  world.RunFor(10s);
+  EXPECT_NOW(c.Get(c.stranger(), c.agent().address()).status == 200);
 }
 
 }  // namespace

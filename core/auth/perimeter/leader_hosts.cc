@@ -65,6 +65,7 @@ void LeaderHosts::OnLeader(const std::optional<mesos::v1::MasterInfo>& leader) {
   if (!leader) return;
   leader_ = {leader->address().ip(),
              static_cast<uint16_t>(leader->address().port())};
+  next_attempt_.reset();  // The list may lack the new leader.
   if (done_) Ask();
 }
 
@@ -106,6 +107,16 @@ void LeaderHosts::Get(const char* path, OnJson on_json,
                               const absl::StatusOr<http::Response>& response) {
         if (!response.ok()) return Finish(response.status());
         if (response->status == 404 && on_missing) return on_missing();
+        // Waiting cures no denial, so the leader alone is the complete list.
+        if (response->status == 401 || response->status == 403) {
+          const std::vector<std::string> only_leader = {leader_->ip};
+          LOG_IF(WARNING, networks_ != only_leader)
+              << "the master at " << leader_->ToString() << " answers " << path
+              << " with status " << response->status
+              << ", so its --trusted_networks do not apply here; give this "
+                 "program its own, or a login that may read that path";
+          return Finish(only_leader);
+        }
         const absl::StatusOr<json::Value> answer = json::Parse(response->body);
         if (response->status == 200 && answer.ok()) return on_json(*answer);
         Finish(absl::UnavailableError(

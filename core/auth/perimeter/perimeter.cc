@@ -211,7 +211,10 @@ std::string Perimeter::Explain(const std::string& ip) const {
       ip,
       " is a public address, and this port is closed to those because it "
       "serves callers without a login; to admit it, start ",
-      hosts_ == nullptr ? "this program" : "the masters",
+      hosts_ == nullptr            ? "this program"
+      : server_ == Server::kMaster ? "the masters"
+                                   : "the masters (or this program, if it has "
+                                     "no login to read their list)",
       " with --trusted_networks=", ip);
 }
 

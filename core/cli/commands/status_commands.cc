@@ -158,7 +158,6 @@ State AddMastersAndAgents(Session& session, std::vector<Part>& parts) {
       parts.back());
   AddNetwork(session.AskMaster<client::NetworkReport>({.target = "/network"}),
              parts);
-  WarnOfOpenTraffic(*state, parts.back());
   return *std::move(state);
 }
 

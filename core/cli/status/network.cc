@@ -3,21 +3,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
 #include "core/client/refusal.h"
-#include "core/overlay/public_address.h"
 
 namespace quorate::cli {
-
-void WarnOfOpenTraffic(const State& state, Part& network) {
-  const auto& agents = state.get_agents().agents();
-  if (!network.is_unencrypted_network || agents.size() < 2) return;
-  for (const auto& agent : agents) {
-    if (!overlay::IsPublicAddress(agent.agent_info().hostname())) continue;
-    return network.details.push_back(
-        absl::StrCat("warning: ", agent.agent_info().hostname(),
-                     " is a public address; run 'mesos settings set "
-                     "master.cluster_network_encryption=true'"));
-  }
-}
 
 void AddNetwork(
     const absl::StatusOr<client::Answer<client::NetworkReport>>& report,
@@ -38,7 +25,6 @@ void AddNetwork(
         Printable(report->range), report->encrypted ? ", encrypted, " : ", ",
         "subnets: ", report->subnets.size(), ", apps: ", report->services,
         report->encrypted ? "" : "; not encrypted");
-    part.is_unencrypted_network = !report->encrypted;
   }
   for (const Lines* lines : {&report->problems, &report->warnings}) {
     for (const std::string& line : *lines)

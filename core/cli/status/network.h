@@ -17,9 +17,6 @@ void AddNetwork(
     const absl::StatusOr<client::Answer<client::NetworkReport>>& report,
     std::vector<Part>& parts);
 
-// Adds a warning to an unencrypted network whose hosts have public addresses.
-void WarnOfOpenTraffic(const State& state, Part& network);
-
 }  // namespace quorate::cli
 
 #endif  // QUORATE_CORE_CLI_STATUS_NETWORK_H_

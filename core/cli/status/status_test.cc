@@ -15,22 +15,14 @@ namespace {
 
 json::Value Json(absl::string_view text) { return json::Parse(text).value(); }
 
-TEST(Status, WarnsOfPublicAddressesOnlyWithoutEncryption) {
-  State state;
-  for (const char* host : {"10.0.0.1", "11.0.0.1"})
-    state.mutable_get_agents()
-        ->add_agents()
-        ->mutable_agent_info()
-        ->set_hostname(host);
-  for (const bool encrypted : {false, true}) {
-    client::Answer<client::NetworkReport> report;
-    report.range = "10.64.0.0/12";
-    report.encrypted = encrypted;
-    std::vector<Part> parts;
-    AddNetwork(report, parts);
-    WarnOfOpenTraffic(state, parts.at(0));
-    EXPECT_EQ(parts[0].details.empty(), encrypted);
-  }
+TEST(Status, AWarningOfTheNetworkHoldsUpNoUpgrade) {
+  client::Answer<client::NetworkReport> report;
+  report.range = "10.64.0.0/12";
+  report.warnings = {"warning: in clear"};
+  std::vector<Part> parts;
+  AddNetwork(report, parts);
+  EXPECT_EQ(parts.at(0).details, report.warnings);
+  EXPECT_EQ(WorstHealth(parts), Health::kHealthy);
 }
 
 TEST(Status, ALostReplicaOfAFrameworkDegradesTheCluster) {

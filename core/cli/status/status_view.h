@@ -27,7 +27,6 @@ struct Part {
   // Nothing fails, but the user has not set all of it up. The text then does
   // not call it healthy, and the exit status does not change.
   bool is_partial = false;
-  bool is_unencrypted_network = false;
 };
 
 // For a part that could not be asked.

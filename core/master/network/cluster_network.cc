@@ -22,15 +22,42 @@ namespace {
 constexpr uint32_t kFirstVersionWithNetwork = 4;
 constexpr size_t kMaxRefusedServices = 100;
 
-// A single host sends nothing to others, and so needs no WireGuard.
-bool CrossesInternet(const overlay::Table& table) {
+size_t CountHosts(const overlay::Table& table) {
   std::set<overlay::Address> addresses;
   for (const auto* entry : table.WithPrefix(overlay::kHostPrefix))
     addresses.insert(entry->host().address());
-  return addresses.size() > 1 &&
-         std::ranges::any_of(addresses, [](overlay::Address address) {
-           return overlay::IsPublicAddress(overlay::AddressText(address));
-         });
+  return addresses.size();
+}
+
+bool HasPublicHost(const overlay::Table& table) {
+  return std::ranges::any_of(
+      table.WithPrefix(overlay::kHostPrefix), [](const overlay::Entry* each) {
+        return overlay::IsPublicAddress(
+            overlay::AddressText(each->host().address()));
+      });
+}
+
+// A single host sends nothing to others, and so needs no WireGuard.
+bool CrossesInternet(const overlay::Table& table) {
+  return HasPublicHost(table) && CountHosts(table) > 1;
+}
+
+// Whether a join may start encryption unasked. No trial shows that firewalls
+// pass WireGuard, so a network that may carry traffic between hosts is left
+// alone.
+bool MayStartEncryption(const overlay::Table& table) {
+  if (table.settings().encrypted() || CrossesInternet(table)) return false;
+  return CountHosts(table) <= 1 ||
+         std::ranges::none_of(table.WithPrefix(overlay::kServicePrefix),
+                              [](const overlay::Entry* each) {
+                                return each->service().instances_size() > 0;
+                              });
+}
+
+// Without the flag, a leader only continues what a join has started.
+bool KeepsEncryption(const overlay::Table& table) {
+  if (table.settings().encrypted()) return HasPublicHost(table);
+  return table.settings().encryption_pending() && CrossesInternet(table);
 }
 
 overlay::Settings SettingsOf(const MasterOptions::ClusterNetwork& options,
@@ -39,7 +66,7 @@ overlay::Settings SettingsOf(const MasterOptions::ClusterNetwork& options,
   settings.set_range(options.range);
   settings.set_port(options.port);
   settings.set_mtu(options.mtu);
-  settings.set_encrypted(options.encrypted.value_or(CrossesInternet(table)));
+  settings.set_encrypted(options.encrypted.value_or(KeepsEncryption(table)));
   return settings;
 }
 
@@ -134,7 +161,17 @@ absl::Status ClusterNetwork::Lease(const Agent& agent,
   const std::string key = overlay::kHostPrefix + agent.id;
   const bool had_key =
       leases_->table()[key].host().public_key() == report.public_key();
+  const bool may_start_encryption =
+      !context_.options.network.encrypted.has_value() &&
+      leases_->table()[key].host().address() != *address &&
+      MayStartEncryption(leases_->table());
   RETURN_IF_ERROR(leases_->PutHost(key, host));
+  if (may_start_encryption && CrossesInternet(leases_->table())) {
+    // This is stored with the host, so a failover cannot lose the decision.
+    overlay::Settings settings = leases_->table().settings();
+    settings.set_encryption_pending(true);
+    RETURN_IF_ERROR(leases_->Configure(std::move(settings)));
+  }
   if (!had_key && !report.public_key().empty()) leases_->RevokeFormerKeys(key);
   for (const overlay::Membership& membership : report.memberships()) {
     unused_since_.erase(KeyOf(membership));
@@ -205,6 +242,9 @@ absl::Status ClusterNetwork::CheckCanEncrypt() const {
 absl::Status ClusterNetwork::Configure() {
   overlay::Settings settings =
       SettingsOf(context_.options.network, leases_->table());
+  condition_.is_exposed = !context_.options.network.encrypted.has_value() &&
+                          !settings.encrypted() &&
+                          CrossesInternet(leases_->table());
   absl::Status status;
   if (settings.encrypted() && !leases_->table().settings().encrypted())
     status = CheckCanEncrypt();

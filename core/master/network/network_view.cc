@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/json/writer.h"
 #include "core/overlay/names.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::master {
 namespace {
@@ -94,6 +95,16 @@ void WriteNetworkWarnings(const Cluster& cluster, const overlay::Leases& leases,
   for (const std::string& host : older) out.String(host);
   out.EndArray();
   out.Key("warnings").StartArray();
+  // As a problem, this would fail `mesos status` and so hold up an upgrade.
+  if (condition.is_exposed) {
+    out.String(absl::StrCat(
+        "warning: containers' traffic crosses public addresses in clear; open "
+        "UDP port ",
+        table.settings().port() + 1, " between the hosts and run ",
+        problems::Advice(problems::Remedy::kChangeSetting,
+                         "master.cluster_network_encryption", "true"),
+        ", or set it to false to accept that"));
+  }
   if (std::ranges::any_of(table.WithPrefix(overlay::kServicePrefix),
                           [](const overlay::Entry* each) {
                             return each->service().udp_ports_size() > 0;

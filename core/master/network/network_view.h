@@ -21,6 +21,8 @@ struct NetworkCondition {
   };
 
   absl::Status settings;
+  // Traffic crosses public addresses in clear, and nobody has chosen that.
+  bool is_exposed = false;
   std::map<std::string, Member> agents;
   std::map<std::string, absl::Status> refused_services;
 };

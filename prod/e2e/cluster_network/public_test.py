@@ -1,5 +1,6 @@
 """Hosts with public addresses encrypt the cluster network by themselves."""
 
+import time
 import unittest
 
 from prod.e2e.cluster_network.fixture import RANGE
@@ -15,12 +16,14 @@ def setUpModule():
 
 
 class PublicTest(unittest.TestCase):
-    def await_network(self, master, subnets, encrypted):
+    def await_network(self, master, subnets, encrypted, warns=False):
         def holds():
             report = cluster_on_hosts.get_json(master.ip, master.port,
                                                "/network") or {}
             return (len(report.get("subnets", ())), report.get("encrypted"),
-                    report.get("problems")) == (subnets, encrypted, [])
+                    report.get("problems"),
+                    "in clear; open UDP port 4800" in str(report)) == (
+                        subnets, encrypted, [], warns)
 
         await_true(f"{subnets} subnets, encrypted: {encrypted}", holds, 120)
 
@@ -45,8 +48,19 @@ class PublicTest(unittest.TestCase):
             int(line.split()[-1]) > 0
             for line in first.host.run(show).stdout.splitlines()))
 
+        master.restart()
+        self.await_network(master, subnets=2, encrypted=True)
+
         master.restart(cluster_network_encryption="false")
         self.await_network(master, subnets=2, encrypted=False)
+
+        # A network that a leader finds in clear, as after an upgrade, stays so.
+        master.restart(cluster_network_encryption=None)
+        self.await_network(master, subnets=2, encrypted=False, warns=True)
+        second.stop()
+        second.start()
+        time.sleep(10)  # The agents report, and several sweeps pass.
+        self.await_network(master, subnets=2, encrypted=False, warns=True)
 
 
 if __name__ == "__main__":
