@@ -62,6 +62,9 @@ using mesos::v1::AgentInfo;
 
 // The process waits this long before it exits, to send its last messages.
 constexpr io::Duration kExitDelay = std::chrono::milliseconds(500);
+// After its last task, an agent waits this long for a master to unregister
+// from.
+constexpr io::Duration kUnregisterTimeout = std::chrono::seconds(5);
 
 // Returns the steps of `options`, and the ones that every agent has.
 std::vector<LaunchStepFactory> LaunchSteps(const AgentOptions& options,
@@ -178,9 +181,10 @@ class Agent::Core final : private Registration::Listener,
   std::optional<Executor::Cause> Screen(const Framework& framework,
                                         const mesos::v1::TaskInfo& task) const;
   void OnOperationDone(bool failed);
-  void Unregister();
   // Ends all executors and the process; another start begins as a new agent.
   void Retire(int exit_code, const std::string& message);
+  // Tells the master, if there is one, and then forgets its id and exits.
+  void Leave();
 
   // Recovery::Listener
   absl::Status OnMachineRead(const RecoveredMachine& machine) override;
@@ -193,6 +197,9 @@ class Agent::Core final : private Registration::Listener,
   // Registration::Listener
   void Describe(wire::ReregisterAgent* message) override;
   bool CanDescribe() const override {
+    // The description omits the tasks that are being shut down, so the master
+    // would take them for ended.
+    if (retiring_ && !retired_) return false;
     return !operations_.busy() && disk_.has_measured();
   }
   void DescribeCondition(wire::Pong* pong) const override {
@@ -243,6 +250,9 @@ class Agent::Core final : private Registration::Listener,
   bool recovering_ = true;
   bool retiring_ = false;
   bool retired_ = false;  // Its last task has ended.
+  bool refused_ = false;  // A master has rejected its registration for good.
+  bool left_ = false;
+  std::function<void()> exit_;
   io::Timer exit_timer_;
 
   AgentGate gate_;
@@ -346,6 +356,8 @@ Commands::Context Agent::Core::CommandsContext() {
           .drain = drain_,
           .shut_down =
               [this](const std::string& reason) {
+                refused_ |= !registration_.registered();
+                if (retired_) return Leave();
                 Retire(io::kExitFailure,
                        "the master refuses this agent: " + reason);
               },
@@ -573,31 +585,36 @@ void Agent::Core::OnRecovered(Registration::Identity identity) {
 
 void Agent::Core::ShutDown() { Retire(io::kExitOk, "shut down"); }
 
-void Agent::Core::Unregister() {
-  wire::AgentMessage message;
-  *message.mutable_unregister_agent()->mutable_agent_id() = info_.id();
-  registration_.Send(message);
-}
-
 void Agent::Core::Retire(int exit_code, const std::string& message) {
   if (std::exchange(retiring_, true)) return;
   LOG(WARNING) << "ending all executors: " << message;
-  registration_.Stop();
+  exit_ = [this, exit_code, message] { environment_.Exit(exit_code, message); };
   commands_.RefuseNewWork();
   registration_.SendPong();
-  executors_.ShutDown([this, exit_code, message] {
-    // The master answers this with TASK_GONE, on which frameworks start the
-    // successors. An agent that falls silent earlier becomes unreachable.
+  executors_.ShutDown([this] {
     retired_ = true;
-    Unregister();
-    store_.Write([](Checkpoints& checkpoints) { return checkpoints.Forget(); },
-                 [this, exit_code, message] {
-                   exit_timer_ = environment_.clock().RunAfter(
-                       kExitDelay, [this, exit_code, message] {
-                         environment_.Exit(exit_code, message);
-                       });
-                 });
+    if (registration_.registered() || refused_ || id().empty()) return Leave();
+    exit_timer_ = environment_.clock().RunAfter(kUnregisterTimeout, [this] {
+      LOG(WARNING) << "no master has heard that this agent's tasks have ended; "
+                      "'mesos status' will name the command that retires it";
+      Leave();
+    });
   });
+}
+
+void Agent::Core::Leave() {
+  registration_.Stop();
+  // The master answers this with TASK_GONE, on which frameworks start the
+  // successors. An agent that falls silent earlier becomes unreachable.
+  wire::AgentMessage message;
+  *message.mutable_unregister_agent()->mutable_agent_id() = info_.id();
+  registration_.Send(message);
+  if (std::exchange(left_, true)) return;
+  exit_timer_.Cancel();
+  store_.Write([](Checkpoints& checkpoints) { return checkpoints.Forget(); },
+               [this] {
+                 exit_timer_ = environment_.clock().RunAfter(kExitDelay, exit_);
+               });
 }
 
 // -----------------------------------------------------------------------------
@@ -633,8 +650,7 @@ void Agent::Core::OnRegistered(const std::string& agent_id) {
     tickets_.Describe(*subscription.mutable_subscribe_to_tokens());
     registration_.Send(subscription);
   }
-  // The agent sent its registration before it began to shut down.
-  if (retired_) Unregister();
+  if (retired_) Leave();
 }
 
 void Agent::Core::OnDisconnected() {

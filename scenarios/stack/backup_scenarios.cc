@@ -210,6 +210,55 @@ SCENARIO(Backups, TheLatestIsRefusedAfterAVolumeHasBegunEmpty) {
   EXPECT_NOW(s.Rows() == "old1");
 }
 
+SCENARIO(Backups, ARefusedReplicaHoldsTheOthersBackUntilForced) {
+  RowSite s(world);
+  s.Deploys(kTwoReplicas, kVolumeOfEach);
+  s.Write("old");
+  s.Does(absl::StrCat("volume backup kiosk", kToBucket));
+  s.Does("down kiosk");
+  s.Does("volume delete /kiosk/rows-2");
+  s.Deploys(kTwoReplicas, kVolumeOfEach);
+  s.Does(absl::StrCat("volume backup kiosk", kToBucket));
+  s.Write("new");
+  const auto before = s.Replicas();
+  const std::string restore = "volume restore kiosk --backup=latest";
+  const std::string refusal = s.Fails(restore, "or --force the latest");
+  EXPECT_NOW(absl::StrContains(refusal, "restore of /kiosk/rows-2 has failed"));
+  world.RunFor(1min);
+  EXPECT_NOW(s.Replicas() == before);
+  EXPECT_NOW(s.Rows() == "old1new1,new2");
+  s.Does(restore + " --force", "has no files");
+  EXPECT_NOW(s.Rows() == "old1,");
+}
+
+SCENARIO(Backups, OnlyForceRestoresReplicasBesideOneThatHasNone) {
+  RowSite s(world);
+  s.Deploys(kTwoReplicas, kVolumeOfEach);
+  s.Write("old");
+  s.Does(absl::StrCat("volume backup kiosk", kToBucket));
+  s.Does("scale kiosk/db 3");
+  s.Write("new");
+  const std::string restore =
+      absl::StrCat("volume restore kiosk --backup=latest", kToBucket);
+  s.Fails(restore, "--force restores those that have a backup");
+  EXPECT_NOW(s.Rows() == "old1new1,old2new2,new3");
+  s.Fails(restore + " --force", "/kiosk/rows-3 is unchanged");
+  EXPECT_NOW(s.Rows() == "old1,old2,new3");
+}
+
+SCENARIO(Backups, CancellingTheRestoreOfOneReplicaCancelsAll) {
+  RowSite s(world);
+  s.Deploys(kTwoReplicas, kVolumeOfEach);
+  s.Write("old");
+  s.Does(absl::StrCat("volume backup kiosk", kToBucket));
+  s.Write("new");
+  s.fate = [] { return sim::TaskFate::kIsSlow; };
+  s.Does("volume restore kiosk --backup=latest --detach");
+  s.Does("volume cancel /kiosk/rows-1");
+  world.RunFor(10min);
+  EXPECT_NOW(s.Rows() == "old1new1,old2new2");
+}
+
 SCENARIO(Backups, AServiceServesWhileATransferWaitsForAJob) {
   RowSite s(world);
   s.Deploys("environment: {N: '1'}", "{}",

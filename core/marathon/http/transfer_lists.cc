@@ -134,9 +134,12 @@ http::Response CancelTransfers(const Call& call) {
   if (!allowed.ok()) return ErrorResponse(allowed);
   std::vector<const records::Transfer*> cancelled;
   for (const auto& [number, each] : call.engine.transfers().all()) {
-    if (!IsAbout(each, call.id) || each.has_finished_at()) continue;
-    call.engine.transfers().Cancel(each);
-    cancelled.push_back(&each);
+    if (IsAbout(each, call.id) && !each.has_finished_at())
+      cancelled.push_back(&each);
+  }
+  // The restores of a service's replicas end together.
+  for (const records::Transfer* each : cancelled) {
+    if (!each->has_finished_at()) call.engine.transfers().Cancel(*each);
   }
   if (cancelled.empty())
     return MessageResponse(

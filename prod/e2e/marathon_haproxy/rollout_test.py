@@ -83,17 +83,21 @@ class RolloutTest(BridgeTest):
         self.assertEqual(self.places(), sorted(self.agents))
         self.assertNotIn("mesos rebalance", self.mesos("apps"))
 
-    def test_a_drain_without_marathon_warns_and_kills(self):
+    def test_a_drain_without_marathon_is_refused_unless_it_kills(self):
         self.deploy("PUT", "/v2/apps/web", self.web("1"))
         agent = self.places()[0]
         marathon = self.cluster.frameworks[0]
         marathon.stop(grace=10)
         try:
-            output = self.command_line("drain", agent, "--detach")
+            refusal = self.command_line("drain", agent, "--detach",
+                                        status=FAILED)
+            self.assertIn("does not answer, so nothing was changed", refusal)
+            self.assertIn("mesos drain --now", refusal)
+            self.assertIn("All agents are active", self.command_line("drain"))
+            self.command_line("drain", agent, "--now", "--detach")
         finally:
             marathon.launch(self.cluster.bin, self.cluster.layout.url)
             await_true("Marathon serves", marathon.serves)
-        self.assertIn("warning: the agent's services are killed", output)
         await_true("the drain ends",
                    lambda: " drained " in self.command_line("drain"))
         self.command_line("drain", agent, "--reactivate")

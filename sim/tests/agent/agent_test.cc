@@ -529,6 +529,42 @@ TEST(AgentTest, ShutDownUnregistersAndForgets) {
   EXPECT_EQ(Count(w, wire::AgentMessage::kRegisterAgent), 2);
 }
 
+// An earlier registration would omit the task while it still runs.
+TEST(AgentTest, ShutDownAcrossAFailoverUnregistersAfterTheLastTask) {
+  AgentWorld w(1);
+  w.Begin();
+  w.Launch("t", "trap '' TERM; sleep 1000");
+  ASSERT_TRUE(w.AwaitState("t", mesos::v1::TASK_RUNNING));
+  w.agent_process->Run([&] { w.agent()->ShutDown(); });
+  w.master_process->Kill();
+  w.script.epoch = 2;
+  w.StartMaster();
+  ASSERT_TRUE(w.RunUntil(
+      [&] { return Count(w, wire::AgentMessage::kReregisterAgent) > 0; }));
+  EXPECT_TRUE(w.agent()->view().tasks.empty());
+  ASSERT_TRUE(w.RunUntil([&] { return !w.agent_process->alive(); }));
+  EXPECT_EQ(Count(w, wire::AgentMessage::kUnregisterAgent), 1);
+  w.StartAgent();
+  ASSERT_TRUE(w.AwaitRegistered());
+  EXPECT_EQ(Count(w, wire::AgentMessage::kRegisterAgent), 2);
+}
+
+TEST(AgentTest, ShutDownWaitsBrieflyForAMaster) {
+  for (const bool returns : {true, false}) {
+    AgentWorld w(1);
+    w.Begin();
+    w.master_process->Kill();
+    ASSERT_TRUE(w.RunUntil([&] { return !w.agent()->registered(); }));
+    w.agent_process->Run([&] { w.agent()->ShutDown(); });
+    w.world.RunFor(seconds(1));
+    if (returns) w.StartMaster();
+    ASSERT_TRUE(
+        w.RunUntil([&] { return !w.agent_process->alive(); }, seconds(5)));
+    EXPECT_EQ(w.agent_process->ended()->code, io::kExitOk);
+    EXPECT_EQ(Count(w, wire::AgentMessage::kUnregisterAgent), returns ? 1 : 0);
+  }
+}
+
 TEST(AgentTest, ShutDownDuringARegistrationUnregisters) {
   AgentWorld w(1);
   w.script.answers = false;

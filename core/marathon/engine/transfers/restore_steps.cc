@@ -60,14 +60,14 @@ absl::Status CheckLatest(const Repository& repository,
       latest.is_empty ? "the latest backup has no files"
                       : "the volume has begun empty before its latest backup",
       "; --backup=", earlier->id, " restores its earlier data");
-  if (!earlier->may_be_wanted) {
+  if (!earlier->may_be_wanted || record.force()) {
     record.add_warnings(text);
     return absl::OkStatus();
   }
   return client::Because(
       client::kLosesDataCode,
-      absl::FailedPreconditionError(
-          absl::StrCat(text, ", and --backup=", latest.id, " the latest")));
+      absl::FailedPreconditionError(absl::StrCat(
+          text, ", and --backup=", latest.id, " or --force the latest")));
 }
 
 void WarnOfOtherClusters(const Repository& repository,

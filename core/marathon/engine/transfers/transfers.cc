@@ -7,6 +7,7 @@
 #include <limits>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
@@ -16,6 +17,7 @@
 #include "core/marathon/engine/recorder.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/replicas.h"
+#include "core/marathon/spec/id.h"
 #include "core/scheduler/call_queue.h"
 
 namespace quorate::marathon {
@@ -51,6 +53,26 @@ history::Event EventOfTransfer(const records::Transfer& record) {
       .host = moves || record.to().empty() ? record.from() : record.to()};
 }
 
+// Returns the error of the peers of `ended`, or OK if they may go on. A replica
+// that keeps its newer data must not meet restored ones.
+absl::Status FateOfPeers(const records::Transfer& ended,
+                         const absl::Status& status) {
+  // Lost volumes are independent, so one must not hold up the others.
+  if (status.ok() || ended.switched() || ended.scope() == kRootId)
+    return absl::OkStatus();
+  if (absl::IsCancelled(status)) return status;
+  // A replica may be newer than the last backup.
+  const bool lacks_backup =
+      std::ranges::count(ended.codes(), client::kNoBackupCode) > 0;
+  if (lacks_backup && ended.force()) return absl::OkStatus();
+  return client::Because(
+      client::CausesOf(status),
+      absl::AbortedError(absl::StrCat(
+          "replicas are restored together, and the restore of ", ended.volume(),
+          " has failed",
+          lacks_backup ? "; --force restores those that have a backup" : "")));
+}
+
 }  // namespace
 
 Transfers::Transfers(TransferContext context) : context_(context) {
@@ -74,23 +96,31 @@ absl::Status Transfers::Load(const store::State& stored) {
 }
 
 void Transfers::Recover() {
+  // A failure also ends the peers, which must have been rewound by then.
+  std::vector<std::pair<uint64_t, absl::Status>> failures;
   for (auto& [number, record] : records_) {
     if (!IsUnfinished(record)) continue;
     if (record.switched()) {
       running_[number] = std::make_unique<Transfer>(context_, record);
     } else if (const absl::Status status = Transfer::Rewind(context_, record);
                !status.ok()) {
-      Finish(record, status);
+      failures.emplace_back(number, status);
       continue;
     }
     if (number <= trial_.last_transfer()) {
-      Finish(record, absl::AbortedError(
-                         "a trial does not continue its original's transfers"));
+      failures.emplace_back(
+          number, absl::AbortedError(
+                      "a trial does not continue its original's transfers"));
       continue;
     }
     SaveTransfer(context_, record);
     AdvanceAfter(io::Duration::zero());
   }
+  // Each keeps its own error, instead of a peer's.
+  for (const auto& [number, status] : failures)
+    records_.at(number).set_state(records::Transfer::FAILED);
+  for (const auto& [number, status] : failures)
+    Finish(records_.at(number), status);
   restart_at_ = context_.Now() + kTransferRestartDelay;
   StartDueBackups();
 }
@@ -391,6 +421,12 @@ void Transfers::Finish(records::Transfer& record, const absl::Status& status) {
   record.clear_kept_backups();
   record.clear_settings();
   SaveTransfer(context_, record);
+  const absl::Status fate = FateOfPeers(record, status);
+  if (fate.ok()) return;
+  const std::vector<uint64_t> peers = PeersOf(record);
+  // All are marked first, so that they do not end each other.
+  for (const uint64_t peer : peers) records_.at(peer).set_state(record.FAILED);
+  for (const uint64_t peer : peers) Finish(records_.at(peer), fate);
 }
 
 // A backup that is still queued behind `move` reads the new copy.
