@@ -578,8 +578,9 @@ struct UploadSite : KioskSite {
                                        exit.output);
   }
   void Append(const Instance& each, const std::string& row) {
-    sim::AppendToFile(each.host->files(), stack.SourceOfMount(each, "/app.db"),
-                      row);
+    auto& files = each.host->files();
+    const auto path = files.RealPath(stack.SourceOfMount(each, "/app.db"));
+    sim::AppendToFile(files, path.value_or(""), row);
   }
   // What the running instances have at `path`, in ascending order.
   void ExpectFiles(const char* expected, const char* path = "/app.db") {
@@ -633,6 +634,50 @@ SCENARIO(Uploads, AnUnchangedOneStartsFirstAndPassesOnALateWrite) {
   s.ExpectFiles("rows:late");
 }
 
+SCENARIO(Uploads, TwoDefinitionsNeverShareACopy) {
+  UploadSite s(world);
+  s.Expect(s.Deploy(1), 0);
+  const Instance& first = s.latest();
+  s.stack.instances.on_started = [&](const Instance& second) {
+    s.Append(first, "old");
+    s.Append(second, "new");
+  };
+  s.Expect(s.Deploy(2), 0);
+  s.ExpectFiles("rows:new");
+  s.stack.instances.on_started = [](const Instance&) {};
+  REQUIRE_SOON(s.kiosk.Says("status", "has left its change of /app.db"), 5min);
+  s.Expect(s.Deploy(3), 0);
+  s.ExpectFiles("rows:new");
+}
+
+SCENARIO(Uploads, AFullOrOlderHomeIsNamed) {
+  UploadSite s(world);
+  s.Expect(s.Deploy(1), 0);
+  s.Append(s.latest(), "a");
+  // An agent of 3.5 sends no Answer.volumes, so they get an unknown tag.
+  auto& on_segment = s.stack.product.cluster.network().loses_segment;
+  on_segment = [](sim::Process&, sim::Process& to, absl::string_view bytes) {
+    const size_t at = bytes.find("\x1a\x09\x12\x07/app.db");
+    if (at != bytes.npos && to.name().starts_with("marathon"))
+      const_cast<char&>(bytes[at]) = '\x32';
+    return false;
+  };
+  s.Expect(s.Deploy(2), 1, "was older than 4.0");
+  on_segment = nullptr;
+  s.stack.mesos.files["/hog.json"] = absl::StrCat(
+      R"({"id": "/hog", "cmd": "sleep 9999", "mem": 2000, "cpus": 0.1,)",
+      R"("constraints": [["hostname", "IS", ")", s.latest().host->ip(),
+      R"("]]})");
+  s.Expect(s.kiosk.Run("deploy /hog.json"), 0);
+  const char* large = "deploy: {resources: {reservations: {memory: 2500M}}}";
+  s.Expect(s.Deploy(2, large, "--detach"), 0);
+  world.RunFor(30s);
+  EXPECT_NOW(s.kiosk.Says("show kiosk/web", "make room there"));
+  s.Expect(s.kiosk.Run("delete /hog"), 0);
+  world.RunFor(1min);
+  s.ExpectFiles("rows:a");
+}
+
 SCENARIO(Uploads, EachReplicaContinuesItsOwnCopy) {
   UploadSite s(world);
   constexpr char kFour[] = "deploy: {replicas: 4}";
@@ -664,7 +709,8 @@ SCENARIO(Uploads, AChangeOnBothSidesNeedsConsent) {
   s.Expect(s.Deploy(2, "", "--replace-volumes"), 0);
   s.ExpectFiles("new:");
   s.Append(s.latest(), "b");
-  s.Expect(s.kiosk.Run("rollback kiosk"), 1, "would lose");
+  for (const char* line : {"rollback kiosk", "rollback kiosk/web"})
+    s.Expect(s.kiosk.Run(line), 1, "to drop it, add --replace-volumes");
 }
 
 // Release 3.5 has left the copies of two definitions, of which the later

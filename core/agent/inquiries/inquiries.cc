@@ -319,6 +319,9 @@ void Inquiries::ListWrittenFiles(const std::string& framework_id,
         if (!paths.ok()) return reply(ErrorAnswer(paths.status().message()));
         Answer answer;
         answer.mutable_written()->Add(paths->begin(), paths->end());
+        // This tells Marathon that another definition would continue them.
+        for (const std::string& path : *paths)
+          answer.add_volumes()->set_container_path(path);
         reply(std::move(answer));
       });
 }

@@ -120,14 +120,15 @@ class MountMaker {
 
   absl::StatusOr<std::string> ProvideWritable(const VolumePlan& plan,
                                               const volumes::FileEntry& entry) {
-    const std::string directory = owner_.writer.DirectoryFor(plan);
-    RETURN_IF_ERROR(disk_.MakeDirectories(directory));
-    RETURN_IF_ERROR(volumes_.Protect(directory, ""));
+    const auto make_directory = [&](const std::string& path) {
+      RETURN_IF_ERROR(disk_.MakeDirectories(path));
+      return volumes_.Protect(path, "");
+    };
     const auto set_access = [&](const std::string& path) {
       return SetAccess(path, plan, entry);
     };
     return ProvideWritableFile(disk_, owner_.writer,
-                               {plan, entry.data, set_access});
+                               {plan, entry.data, make_directory, set_access});
   }
 
   absl::Status SetAccess(const std::string& path, const VolumePlan& plan,
@@ -245,6 +246,14 @@ absl::Status CheckMountPoints(io::Disk& disk,
   return absl::OkStatus();
 }
 
+std::set<std::string> NamesIn(
+    const std::map<std::string, std::vector<std::string>>& by_container) {
+  std::set<std::string> all;
+  for (const auto& [id, names] : by_container)
+    all.insert(names.begin(), names.end());
+  return all;
+}
+
 }  // namespace
 
 VolumeStep::VolumeStep(io::Environment& environment,
@@ -303,8 +312,10 @@ void VolumeStep::MakeMounts(Launch& launch, Done done) {
               .files_dir = absl::StrCat(files_dir_, "/", launch.config.id),
               .archives = std::exchange(launch.archives, {}),
               .writer = FileWriter::Of(launch.config, written_dir_)};
-  if (!owner.writer.replica.empty())
+  if (!owner.writer.replica.empty()) {
+    owner.writer.in_use = NamesIn(written_);
     written_[launch.config.id] = WrittenDirectoriesOf(launch.config);
+  }
   queue_.Run(
       [this, owner, plans = *std::move(plans)](io::Disk& disk) -> Mounts {
         MountMaker maker(disk, *volumes_, owner);
@@ -329,11 +340,9 @@ void VolumeStep::MakeMounts(Launch& launch, Done done) {
 }
 
 void VolumeStep::SweepWritten() {
-  std::set<std::string> in_use;
-  for (const auto& [id, names] : written_)
-    in_use.insert(names.begin(), names.end());
   queue_.Run(
-      [this, in_use, now = clock_.WallNow()](io::Disk& disk) {
+      [this, in_use = NamesIn(written_),
+       now = clock_.WallNow()](io::Disk& disk) {
         return SweepWrittenFiles(disk, written_dir_, in_use, now);
       },
       [](const absl::Status& status) {

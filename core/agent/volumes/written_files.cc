@@ -21,6 +21,9 @@ constexpr char kCopyFile[] = "/0";
 constexpr char kOriginalSuffix[] = ".original";
 constexpr char kAccessFile[] = "/access";
 constexpr char kLastTaskFile[] = "/task";
+// Only a private copy has this file, with the digest of its first content.
+constexpr char kBaseFile[] = "/base";
+constexpr char kPrivateSeparator[] = "+";
 constexpr char kUnusedMarker[] = "/unused";
 constexpr io::Duration kWrittenRetention = std::chrono::days(7);
 constexpr size_t kMaxReadableReplicaBytes = 100;
@@ -32,12 +35,37 @@ std::string ReadableReplica(const std::string& replica) {
          ".";
 }
 
-std::string NameOfCopies(const FileWriter& writer, const std::string& key) {
+std::string ShortDigest(const std::string& text) {
   constexpr size_t kDigestDigits = 32;
-  const std::string digest = volumes::DigestOfArchive(
-      absl::StrCat(writer.framework_id, "\n", writer.replica, "\n", key));
+  const std::string digest = volumes::DigestOfArchive(text);
+  return digest.substr(digest.size() - kDigestDigits);
+}
+
+std::string NameOfCopies(const FileWriter& writer, const std::string& key) {
   return ReadableReplica(writer.replica) +
-         digest.substr(digest.size() - kDigestDigits);
+         ShortDigest(absl::StrCat(writer.framework_id, "\n", writer.replica,
+                                  "\n", key));
+}
+
+std::string PrivateName(const FileWriter& writer, const std::string& shared) {
+  return absl::StrCat(shared, kPrivateSeparator,
+                      ShortDigest(writer.definition));
+}
+
+absl::StatusOr<bool> Exists(io::Disk& disk, const std::string& path) {
+  const absl::Status found = disk.Stat(path).status();
+  if (!found.ok() && !absl::IsNotFound(found)) return found;
+  return found.ok();
+}
+
+// The content of a file that has outgrown an upload is cut after one more byte.
+absl::StatusOr<std::string> ReadCopy(io::Disk& disk, const std::string& path) {
+  ASSIGN_OR_RETURN(const auto file, disk.Open(path, io::Disk::Mode::kRead));
+  ASSIGN_OR_RETURN(const uint64_t size, file->Size());
+  std::string content;
+  RETURN_IF_ERROR(file->ReadAt(
+      0, std::min<uint64_t>(size, volumes::kMaxFileBytes + 1), &content));
+  return content;
 }
 
 std::string KeyOfUpload(const VolumePlan& upload) {
@@ -78,9 +106,14 @@ absl::StatusOr<std::string> FindCopyOfDefinition(io::Disk& disk,
 // The former container may still run, and mount its path again in a restart.
 absl::Status TakeOverCopy(io::Disk& disk, const std::string& former,
                           const std::string& path, const std::string& record) {
+  const std::string directory = path.substr(0, path.rfind('/'));
+  ASSIGN_OR_RETURN(
+      const auto task,
+      disk.ReadFile(former.substr(0, former.rfind('/')) + kLastTaskFile));
+  RETURN_IF_ERROR(disk.WriteFileDurably(directory + kLastTaskFile, task));
   RETURN_IF_ERROR(disk.WriteFileDurably(path + kOriginalSuffix, record));
   RETURN_IF_ERROR(disk.Rename(former, path));
-  RETURN_IF_ERROR(disk.SyncDirectory(path.substr(0, path.rfind('/'))));
+  RETURN_IF_ERROR(disk.SyncDirectory(directory));
   RETURN_IF_ERROR(disk.Remove(former + kOriginalSuffix));
   RETURN_IF_ERROR(disk.SyncDirectory(former.substr(0, former.rfind('/'))));
   return disk.Symlink(path, former);
@@ -102,6 +135,143 @@ absl::Status CreateCopy(io::Disk& disk, const FileWriter& writer,
   return disk.WriteFileDurably(path + kOriginalSuffix, record);
 }
 
+// Whether a container of another definition than that of the directory `own`
+// has the replica's copy. One that has no private copy does.
+absl::StatusOr<bool> IsHeldByOther(io::Disk& disk, const std::string& root,
+                                   const std::set<std::string>& in_use,
+                                   const std::string& own) {
+  const std::string prefix = own.substr(0, own.rfind(kPrivateSeparator) + 1);
+  for (auto name = in_use.lower_bound(prefix);
+       name != in_use.end() && name->starts_with(prefix); ++name) {
+    if (*name == own) continue;
+    ASSIGN_OR_RETURN(const bool is_private,
+                     Exists(disk, absl::StrCat(root, "/", *name, kBaseFile)));
+    if (!is_private) return true;
+  }
+  return false;
+}
+
+// No container gets the copy again, and the sweep keeps it if it has changed.
+absl::Status LeaveBehind(io::Disk& disk, const std::string& directory) {
+  ASSIGN_OR_RETURN(const auto task,
+                   ReadIfPresent(disk, directory + kLastTaskFile));
+  return disk.Rename(directory,
+                     absl::StrCat(directory, "-", ShortDigest(task)));
+}
+
+// Whether the copy in `directory` has the content that the private copy in
+// `own` began with. A missing copy counts, since it has nothing to lose.
+absl::StatusOr<bool> HasBaseOf(io::Disk& disk, const std::string& own,
+                               const std::string& directory) {
+  ASSIGN_OR_RETURN(const auto base, disk.ReadFile(own + kBaseFile));
+  const auto content = ReadCopy(disk, directory + kCopyFile);
+  if (absl::IsNotFound(content.status())) return true;
+  RETURN_IF_ERROR(content.status());
+  return volumes::DigestOfArchive(*content) == base;
+}
+
+absl::Status CreatePrivateCopy(io::Disk& disk, const WritableFile& file,
+                               const std::string& shared,
+                               const std::string& own) {
+  ASSIGN_OR_RETURN(const auto content, ReadCopy(disk, shared + kCopyFile));
+  if (content.size() > volumes::kMaxFileBytes)
+    return absl::FailedPreconditionError(
+        "the previous instance still writes to this file, which is too large "
+        "to copy; deploy again, which will stop that instance first");
+  ASSIGN_OR_RETURN(const auto record,
+                   disk.ReadFile(shared + kCopyFile + kOriginalSuffix));
+  RETURN_IF_ERROR(RemoveIfPresent(disk, own));
+  RETURN_IF_ERROR(file.make_directory(own));
+  RETURN_IF_ERROR(disk.SyncDirectory(own.substr(0, own.rfind('/'))));
+  RETURN_IF_ERROR(disk.WriteFileDurably(own + kCopyFile, content));
+  RETURN_IF_ERROR(
+      disk.WriteFileDurably(own + kCopyFile + kOriginalSuffix, record));
+  return disk.WriteFileDurably(own + kBaseFile,
+                               volumes::DigestOfArchive(content));
+}
+
+// Returns whether the private copy now has all changes of the replica's copy.
+absl::StatusOr<bool> PassOnChanges(io::Disk& disk, const std::string& shared,
+                                   const std::string& own) {
+  ASSIGN_OR_RETURN(const bool has_none, HasBaseOf(disk, own, shared));
+  if (has_none) return true;
+  ASSIGN_OR_RETURN(const auto content, ReadCopy(disk, shared + kCopyFile));
+  ASSIGN_OR_RETURN(const bool is_unchanged, HasBaseOf(disk, own, own));
+  if (!is_unchanged || content.size() > volumes::kMaxFileBytes) return false;
+  // A container has mounted the inode, so a new file would not reach it.
+  ASSIGN_OR_RETURN(const auto file,
+                   disk.Open(own + kCopyFile, io::Disk::Mode::kReadWrite));
+  RETURN_IF_ERROR(file->WriteAt(0, content));
+  RETURN_IF_ERROR(file->Truncate(content.size()));
+  RETURN_IF_ERROR(file->Sync());
+  return true;
+}
+
+// Makes the private copy in `own` the replica's. Its container mounts the
+// former path again in a restart.
+absl::Status Promote(io::Disk& disk, const std::string& own) {
+  const std::string shared = own.substr(0, own.rfind(kPrivateSeparator));
+  ASSIGN_OR_RETURN(const bool has_all, PassOnChanges(disk, shared, own));
+  RETURN_IF_ERROR(has_all ? RemoveIfPresent(disk, shared)
+                          : LeaveBehind(disk, shared));
+  RETURN_IF_ERROR(disk.Rename(own, shared));
+  RETURN_IF_ERROR(disk.SyncDirectory(own.substr(0, own.rfind('/'))));
+  RETURN_IF_ERROR(disk.Remove(shared + kBaseFile));
+  RETURN_IF_ERROR(disk.MakeDirectories(own));
+  return disk.Symlink(shared + kCopyFile, own + kCopyFile);
+}
+
+absl::Status PromoteIfDue(io::Disk& disk, const std::string& root,
+                          const std::set<std::string>& in_use,
+                          const std::string& name) {
+  if (name.find(kPrivateSeparator) == std::string::npos)
+    return absl::OkStatus();
+  const std::string own = absl::StrCat(root, "/", name);
+  ASSIGN_OR_RETURN(const bool is_private, Exists(disk, own + kBaseFile));
+  if (!is_private) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const bool is_held, IsHeldByOther(disk, root, in_use, name));
+  return is_held ? absl::OkStatus() : Promote(disk, own);
+}
+
+// An earlier container of the definition may have left a private copy. It
+// counts only while the replica's copy has nothing newer.
+absl::Status LeaveBehindIfStale(io::Disk& disk, const std::string& shared,
+                                const std::string& own) {
+  ASSIGN_OR_RETURN(const bool is_private, Exists(disk, own + kBaseFile));
+  if (!is_private) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const bool is_current, HasBaseOf(disk, own, shared));
+  return is_current ? absl::OkStatus() : LeaveBehind(disk, own);
+}
+
+// Returns the directory of the container's copy, which then exists.
+absl::StatusOr<std::string> ChooseCopy(io::Disk& disk, const FileWriter& writer,
+                                       const WritableFile& file) {
+  const std::string name = NameOfCopies(writer, KeyOfUpload(file.upload));
+  const std::string own_name = PrivateName(writer, name);
+  const std::string shared = absl::StrCat(writer.root, "/", name);
+  const std::string own = absl::StrCat(writer.root, "/", own_name);
+  if (!writer.in_use.contains(own_name))
+    RETURN_IF_ERROR(LeaveBehindIfStale(disk, shared, own));
+  RETURN_IF_ERROR(PromoteIfDue(disk, writer.root, writer.in_use, own_name));
+  RETURN_IF_ERROR(file.make_directory(shared));
+  RETURN_IF_ERROR(RemoveIfPresent(disk, shared + kUnusedMarker));
+  const std::string path = shared + kCopyFile;
+  absl::Status found = disk.Stat(path + kOriginalSuffix).status();
+  found.Update(disk.Stat(path).status());
+  if (absl::IsNotFound(found)) {
+    RETURN_IF_ERROR(RemoveIfPresent(disk, shared + kAccessFile));
+    found = CreateCopy(disk, writer, file, path);
+  }
+  RETURN_IF_ERROR(found);
+  ASSIGN_OR_RETURN(const bool is_held,
+                   IsHeldByOther(disk, writer.root, writer.in_use, own_name));
+  if (!is_held) return shared;
+  ASSIGN_OR_RETURN(const bool is_private, Exists(disk, own + kBaseFile));
+  RETURN_IF_ERROR(is_private ? RemoveIfPresent(disk, own + kUnusedMarker)
+                             : CreatePrivateCopy(disk, file, shared, own));
+  return own;
+}
+
 absl::Status AddChangedCopies(io::Disk& disk, const std::string& directory,
                               std::vector<std::string>& targets) {
   ASSIGN_OR_RETURN(const auto names, ListIfPresent(disk, directory));
@@ -111,11 +281,7 @@ absl::Status AddChangedCopies(io::Disk& disk, const std::string& directory,
     ASSIGN_OR_RETURN(const auto record, disk.ReadFile(path + kOriginalSuffix));
     const std::pair<std::string, std::string> original =
         absl::StrSplit(record, absl::MaxSplits(' ', 1));
-    ASSIGN_OR_RETURN(const auto file, disk.Open(path, io::Disk::Mode::kRead));
-    ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-    std::string content;
-    RETURN_IF_ERROR(file->ReadAt(
-        0, std::min<uint64_t>(size, volumes::kMaxFileBytes + 1), &content));
+    ASSIGN_OR_RETURN(const auto content, ReadCopy(disk, path));
     if (volumes::DigestOfArchive(content) != original.first)
       targets.push_back(original.second);
   }
@@ -144,24 +310,21 @@ FileWriter FileWriter::Of(const ContainerConfig& config,
   return {.root = root,
           .framework_id = config.environment.at("MESOS_FRAMEWORK_ID"),
           .task_id = config.environment.at("MESOS_EXECUTOR_ID"),
-          .replica = config.service->replica()};
-}
-
-std::string FileWriter::DirectoryFor(const VolumePlan& upload) const {
-  return absl::StrCat(root, "/", NameOfCopies(*this, KeyOfUpload(upload)));
+          .replica = config.service->replica(),
+          .definition = config.service->definition()};
 }
 
 std::vector<std::string> WrittenDirectoriesOf(const ContainerConfig& config) {
   const FileWriter writer = FileWriter::Of(config, "");
   if (writer.replica.empty()) return {};
   // A container that release 3.5 has started uses the first.
-  std::vector<std::string> names = {
-      NameOfCopies(writer, config.service->definition())};
+  std::vector<std::string> names = {NameOfCopies(writer, writer.definition)};
   // A container whose plan fails has mounted nothing.
   for (const VolumePlan& plan :
        PlanVolumes(config).value_or(std::vector<VolumePlan>())) {
-    if (plan.kind == VolumePlan::Source::kFiles && !plan.read_only)
-      names.push_back(NameOfCopies(writer, KeyOfUpload(plan)));
+    if (plan.kind != VolumePlan::Source::kFiles || plan.read_only) continue;
+    names.push_back(NameOfCopies(writer, KeyOfUpload(plan)));
+    names.push_back(PrivateName(writer, names.back()));
   }
   return names;
 }
@@ -169,13 +332,8 @@ std::vector<std::string> WrittenDirectoriesOf(const ContainerConfig& config) {
 absl::StatusOr<std::string> ProvideWritableFile(io::Disk& disk,
                                                 const FileWriter& writer,
                                                 const WritableFile& file) {
-  const std::string directory = writer.DirectoryFor(file.upload);
+  ASSIGN_OR_RETURN(const std::string directory, ChooseCopy(disk, writer, file));
   const std::string path = directory + kCopyFile;
-  RETURN_IF_ERROR(RemoveIfPresent(disk, directory + kUnusedMarker));
-  absl::Status found = disk.Stat(path + kOriginalSuffix).status();
-  found.Update(disk.Stat(path).status());
-  const bool is_new = absl::IsNotFound(found);
-  RETURN_IF_ERROR(is_new ? CreateCopy(disk, writer, file, path) : found);
   // An owner or a mode that a container has set stays, unless the definition
   // asks for another than before.
   const auto options = file.upload.access.value_or(volumes::FileOptions());
@@ -183,7 +341,7 @@ absl::StatusOr<std::string> ProvideWritableFile(io::Disk& disk,
                                           options.uid, " ", options.gid);
   ASSIGN_OR_RETURN(const auto earlier,
                    ReadIfPresent(disk, directory + kAccessFile));
-  if (is_new || earlier != access) {
+  if (earlier != access) {
     RETURN_IF_ERROR(file.set_access(path));
     RETURN_IF_ERROR(disk.WriteFileDurably(directory + kAccessFile, access));
   }
@@ -220,8 +378,10 @@ absl::StatusOr<std::vector<std::string>> FindFilesLeftBy(
 absl::Status SweepWrittenFiles(io::Disk& disk, const std::string& root,
                                const std::set<std::string>& in_use,
                                io::WallTime now) {
-  ASSIGN_OR_RETURN(const auto names, ListIfPresent(disk, root));
   absl::Status status;
+  for (const std::string& name : in_use)
+    status.Update(PromoteIfDue(disk, root, in_use, name));
+  ASSIGN_OR_RETURN(const auto names, ListIfPresent(disk, root));
   for (const std::string& name : names) {
     if (in_use.contains(name)) continue;
     status.Update(

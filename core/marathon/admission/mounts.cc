@@ -20,6 +20,7 @@
 #include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/replacement.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/spec/service_policies.h"
 #include "core/marathon/state/obstacles.h"
@@ -184,15 +185,21 @@ void CheckBesideLeftOut(Review& review, const RunSpec& old, bool is_orphan) {
   }
 }
 
-// Why an instance of `spec` would not continue a changed upload, or "".
-std::string CauseOfLostChange(const State& state, const RunSpec& spec,
-                              const std::string& agent_id,
+// Why the successor would not continue a changed upload, or "".
+std::string CauseOfLostChange(const State& state, const SpecChange& entry,
+                              const WrittenUploads& written,
                               const WritableUploads::value_type& upload) {
+  if (!entry.after) return "it is deleted";
+  const RunSpec& spec = *entry.after;
   if (!ContinuesAnyOf(spec, {upload}))
     return WritableUploadsOf(spec).contains(upload.first)
                ? "the uploaded file has changed too"
                : "that is no longer a writable upload";
-  const KnownAgent* home = state.agents.Find(agent_id);
+  if (!OutlastsUpgrade(written) && NeedsNewInstances(*entry.before, spec))
+    return StrCat("the agent on ", state.agents.NameOf(written.agent_id),
+                  " was older than 4.0 when the service last ran (upgrade that "
+                  "agent, and deploy while the service runs)");
+  const KnownAgent* home = state.agents.Find(written.agent_id);
   return home != nullptr && home->registered &&
                  !Constraints(spec.constraints).Allow(*home->agent, {})
              ? "its constraints exclude " + home->agent->name()
@@ -201,14 +208,12 @@ std::string CauseOfLostChange(const State& state, const RunSpec& spec,
 
 // Returns whether the successor continues the change.
 bool CheckWrittenUpload(Review& review, const SpecChange& entry,
-                        const std::string& agent_id,
+                        const WrittenUploads& written,
                         const WritableUploads::value_type& upload) {
   const std::string& id = entry.before->id;
   const std::string& path = upload.first;
   const std::string cause =
-      entry.after
-          ? CauseOfLostChange(review.state, *entry.after, agent_id, upload)
-          : "it is deleted";
+      CauseOfLostChange(review.state, entry, written, upload);
   if (cause.empty()) return true;
   const bool is_imported =
       entry.after &&
@@ -568,7 +573,7 @@ void CheckWrittenFiles(Review& review) {
       for (const auto& upload : written.digests) {
         if (lost.contains(upload) || !ContinuesAnyOf(*entry.before, {upload}))
           continue;
-        if (CheckWrittenUpload(review, entry, written.agent_id, upload)) {
+        if (CheckWrittenUpload(review, entry, written, upload)) {
           continued = upload.first;
         } else {
           lost.insert(upload);

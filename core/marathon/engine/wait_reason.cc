@@ -12,6 +12,7 @@
 #include "core/marathon/engine/deployments/start_order.h"
 #include "core/marathon/engine/modes/agent_coverage.h"
 #include "core/marathon/engine/modes/one_shots.h"
+#include "core/marathon/engine/placement/homes.h"
 #include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/spec/policy.h"
@@ -90,6 +91,18 @@ std::string QueueReason(const State& state, const Workload& workload,
   return StrCat(subject, " waiting for ", speaks_of_hosts ? "a host" : "offers",
                 refusals.empty() ? "" : StrCat(" (", refusals, ")"),
                 lack.empty() ? "" : ": ", lack);
+}
+
+// Empty unless the next launch waits for the host that has its changed upload.
+std::string HomeReason(const State& state, const Workload& workload) {
+  if (!MustReturnHome(state.agents, workload)) return "";
+  std::set<std::string> hosts;
+  for (const std::string& id : PreferredAgents(workload))
+    hosts.insert(state.agents.NameOf(id));
+  return StrCat("it continues a mounted file that it has changed on ",
+                absl::StrJoin(hosts, ", "),
+                "; make room there, or drain that host to start elsewhere "
+                "without the change");
 }
 
 // Says where the volumes of the waiting instances are, and how to reach them.
@@ -302,16 +315,15 @@ std::string ExplainWait(const State& state, const Workload& workload,
     if (!reason.empty()) return reason;
   }
   const InstanceSet& instances = workload.instances;
-  std::vector<std::string> parts = {OneShotReason(workload),
-                                    CoverageReason(workload)};
-  std::erase(parts, "");
-  if (!workload.image_wait.empty()) parts.push_back(workload.image_wait);
+  std::vector<std::string> parts = {
+      OneShotReason(workload), CoverageReason(workload), workload.image_wait};
   if (workload.queue && workload.active) {
     parts.push_back(QueueReason(state, workload, now));
     parts.push_back(VolumeReason(state, workload, now));
+    parts.push_back(HomeReason(state, workload));
     parts.push_back(KeptVolumeReason(state, *workload.queue));
-    std::erase(parts, "");
   }
+  std::erase(parts, "");
   for (const Config config : {Config::kCurrent, Config::kOutdated}) {
     if (config == Config::kOutdated && workload.replacing) continue;
     for (const Availability availability :

@@ -245,7 +245,8 @@ bool WriteToUpload(Model& m) {
         each.ReadOnHost(path).ends_with(" "))
       continue;
     m.Note(each.ToString() + " changes its uploaded file");
-    AppendToFile(each.host->files(), path, " ");
+    FileSystem& files = each.host->files();
+    AppendToFile(files, files.RealPath(path).value_or(path), " ");
     Project& project = m.ProjectOf(each.app);
     project.written_uploads.insert(process.release->container);
     CheckEditOfWrittenUpload(m, project, each.app, process.release->container);

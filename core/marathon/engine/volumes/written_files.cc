@@ -22,6 +22,9 @@ constexpr io::Duration kEndedFindingLifetime = std::chrono::days(1);
 // The ids of questions begin with these.
 constexpr char kLivePrefix[] = "written by ";
 constexpr char kEndedPrefix[] = "left by ";
+// In WrittenUploads::digests, this key marks changes that an upgrade would
+// drop. It is no path, so it matches no upload.
+constexpr char kOnlyForDefinition[] = "";
 
 WritableUploads UploadsAt(const RunSpec& spec,
                           const std::set<std::string>& paths) {
@@ -154,9 +157,11 @@ void WrittenFiles::Store(const Finding& finding) {
              (is_complete && !HasInstanceInSlot(*workload, each.first));
     });
   }
-  if (!finding.paths.empty())
-    records[finding.slot] = {finding.agent_id,
-                             UploadsAt(*finding.spec, finding.paths)};
+  if (!finding.paths.empty()) {
+    WritableUploads uploads = UploadsAt(*finding.spec, finding.paths);
+    if (!finding.outlasts_upgrade) uploads.emplace(kOnlyForDefinition, "");
+    records[finding.slot] = {finding.agent_id, std::move(uploads)};
+  }
   if (records == workload->written_uploads) return;
   workload->written_uploads = std::move(records);
   context_.Save(*workload);
@@ -195,8 +200,13 @@ void WrittenFiles::OnAnswer(const std::string& agent_id,
       found->second.has_ended != has_ended || answer.has_error())
     return;
   found->second.paths = {answer.written().begin(), answer.written().end()};
+  found->second.outlasts_upgrade = !answer.volumes().empty();
   Store(found->second);
   if (has_ended && answer.written().empty()) findings_.erase(found);
+}
+
+bool OutlastsUpgrade(const WrittenUploads& written) {
+  return !written.digests.contains(kOnlyForDefinition);
 }
 
 std::string AdviceForWrittenFile(const std::string& id, const std::string& path,

@@ -59,6 +59,7 @@ class WrittenFiles {
     std::string agent_id;
     int slot = 0;
     std::set<std::string> paths;
+    bool outlasts_upgrade = false;  // The agent has said so of `paths`.
     bool has_ended = false;
     io::Instant next_question = io::Instant::min();
     io::Timer expiry;
@@ -81,6 +82,10 @@ class WrittenFiles {
   std::map<std::string, Finding> findings_;  // By "APP TASK".
   std::list<Refreshing> refreshing_;
 };
+
+// False if the agent that has reported these changes keeps them only for the
+// same definition, as agents before 4.0 do.
+bool OutlastsUpgrade(const WrittenUploads& written);
 
 // Says how to keep the change of `path` in the app `id`.
 std::string AdviceForWrittenFile(const std::string& id, const std::string& path,
