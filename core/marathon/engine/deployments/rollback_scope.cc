@@ -84,17 +84,18 @@ bool IsActivated(const Workload& workload, const RunSpecPtr& spec) {
 }
 
 // The usual cause of a new image's own failure is that it rejects the data, so
-// the culprit must have been ready.
+// the culprit must have been ready. Another service counts as soon as its turn
+// has come, because it goes on to start the new image until a rollback reaches
+// it.
 bool MayHaveConverted(const State& state, const SpecChange& entry,
                       bool is_culprit) {
   const Workload& workload = *state.FindWorkload(entry.after->id);
   if (!IsActivated(workload, entry.after) ||
       state.revisions.at(workload.id).current().ran == 0)
     return false;
-  const InstanceSet& all = workload.instances;
-  return !workload.deploying ||
-         (is_culprit ? all.Count(Config::kCurrent, Availability::kAvailable)
-                     : all.Live(Config::kCurrent)) > 0;
+  return !workload.deploying || !is_culprit ||
+         workload.instances.Count(Config::kCurrent, Availability::kAvailable) >
+             0;
 }
 
 // An upgrade reaches dependencies first, so an old service must work with new
