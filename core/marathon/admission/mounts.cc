@@ -571,9 +571,12 @@ void CheckWrittenFiles(Review& review) {
     std::string continued;
     for (const auto& [slot, written] : workload.written_uploads) {
       for (const auto& upload : written.digests) {
-        if (lost.contains(upload) || !ContinuesAnyOf(*entry.before, {upload}))
-          continue;
-        if (CheckWrittenUpload(review, entry, written, upload)) {
+        if (lost.contains(upload)) continue;
+        if (!ContinuesAnyOf(*entry.before, {upload})) {
+          // A rollback can return to a copy that was left behind.
+          if (entry.after && ContinuesAnyOf(*entry.after, {upload}))
+            continued = upload.first;
+        } else if (CheckWrittenUpload(review, entry, written, upload)) {
           continued = upload.first;
         } else {
           lost.insert(upload);
