@@ -1,6 +1,7 @@
 // Upgrades that fail, or that other commands meet, in a project with a
 // database.
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -79,11 +80,12 @@ struct Mill {
   std::string Releases() const {
     std::string text;
     for (const std::string name : {"cache", "db", "store", "web", "worker"}) {
-      const auto running = stack.instances.Running("/mill/" + name);
-      if (!running.empty())
+      std::multiset<int> releases;
+      for (const auto* each : stack.instances.Running("/mill/" + name))
+        releases.insert(each->revision);
+      if (!releases.empty())
         absl::StrAppend(&text, text.empty() ? "" : ", ", name);
-      for (const sim::stack::Instance* each : running)
-        absl::StrAppend(&text, " ", each->revision);
+      for (const int each : releases) absl::StrAppend(&text, " ", each);
     }
     return text;
   }
@@ -293,7 +295,7 @@ SCENARIO(Upgrades, AForcedRestartBesideACanaryStaysInTheRollback) {
   m.Does("restart mill/worker --force", 0);
   EXPECT_NOW(before.at(0)->ended.has_value());
   m.Does("scale mill/web 3 --force", 0, "is held");
-  m.Runs("web 1 1 2 1, worker 2");
+  m.Runs("web 1 1 1 2, worker 2");
   m.Does("rollback mill", 0);
   m.Runs("web 1 1 1, worker 1");
 }

@@ -76,7 +76,7 @@ class GoneTest : public ::testing::Test {
     return master_.registry().state();
   }
 
-  Harness master_;
+  Harness master_{MasterOptions{.registry_max_agent_age = hours(24 * 14)}};
   Workplace aware_{master_, "10.0.0.2", true};
   const std::string id_ = aware_.agent.id();
 };
