@@ -267,7 +267,8 @@ class TeamsTest(SharedClusterTest):
         file = self.folder / "compose.yaml"
         file.write_text(
             f"name: shop\nservices:\n  tftp: {{user: {SHOP.user}, image: "
-            f"'{HOST}:{free_base_port(1)}/unused', ports: ['6969:69/udp']}}")
+            f"'{HOST}:{free_base_port(1)}/unused', scale: 0, "
+            "ports: ['6969:69/udp']}")
         errors = self.as_alice("deploy", "--dry-run", file).stderr
         self.assertIn("open only where their service runs", errors)
         self.assertNotIn("'udp_ports'", errors)
