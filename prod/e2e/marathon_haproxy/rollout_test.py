@@ -90,7 +90,7 @@ class RolloutTest(BridgeTest):
         marathon.stop(grace=10)
         try:
             refusal = self.command_line("drain", agent, "--detach",
-                                        status=FAILED)
+                                        status=ERROR)
             self.assertIn("does not answer, so nothing was changed", refusal)
             self.assertIn("mesos drain --now", refusal)
             self.assertIn("All agents are active", self.command_line("drain"))
