@@ -118,7 +118,7 @@ class CloudTest(unittest.TestCase):
                          f'"veth.* != {self.kept_from_metadata()[0]} drop')
         self.assertNotIn("cloud credentials", self.mesos("status", status=None))
         # The test sends nothing to that address, so it records the attempt.
-        table = re.search(r"table ip (quorate_\w+)",
+        table = re.search(r"table ip (quorate_[0-9a-f]+)\n",
                           self.host.run("nft list tables"))[1]
         self.host.run(f"nft add element ip {table} wants_metadata "
                       f"{{ {self.kept_from_metadata()[0]} }}")
