@@ -1,7 +1,5 @@
-"""The order of core's directories, and the rule for public headers."""
+"""The order of core's directories."""
 
-import functools
-import pathlib
 import re
 from collections.abc import Iterator
 
@@ -34,9 +32,6 @@ _PROJECT = ("bench", "core", "fuzz", "io", "prod", "scenarios", "sim",
             "third_party")
 _IMPORT = re.compile(r'\s*(?:#\s*include|import)\s*"([^"]+)"')
 
-PUBLIC_HEADERS = "third_party/public_headers.bzl"
-_FORMER_NAMES = "third_party/former_names.bzl"
-
 Finding = tuple[int, str, str]  # The line, the rule and the message.
 
 
@@ -68,42 +63,5 @@ def check_core_order(path: str, text: str) -> Iterator[Finding]:
                 "directory that precedes both in .ci/lint/imports.py")
 
 
-def _listed(text: str) -> Iterator[tuple[int, str]]:
-    for number, line in enumerate(text.splitlines(), 1):
-        if match := re.fullmatch(r' +"(.+)": "(.+)",', line):
-            for header in match[2].split():
-                yield number, f"{match[1]}/{header}"
-
-
-@functools.cache
-def _public() -> set[str]:
-    text = pathlib.Path(PUBLIC_HEADERS).read_text(encoding="utf-8")
-    return {header for _, header in _listed(text)}
-
-
-def _in_tree(header: str) -> bool:
-    return pathlib.Path(re.sub(r"\.pb\.h$", ".proto", header)).exists()
-
-
 def is_outside(path: str) -> bool:
     return path.split("/")[0] not in _PROJECT
-
-
-def check_outside_program(path: str, text: str) -> Iterator[Finding]:
-    """Bazel cannot hide an internal header of a library with public ones."""
-    if not is_outside(path):
-        return
-    for number, name in _imports(text):
-        if (name.endswith(".h") and not is_outside(name) and _in_tree(name)
-                and name not in _public()):
-            yield number, "internal-header", (
-                f"{name} is internal: use a header of {PUBLIC_HEADERS}")
-
-
-def check_public_headers(text: str) -> Iterator[Finding]:
-    """`text` is that of PUBLIC_HEADERS."""
-    former = pathlib.Path(_FORMER_NAMES).read_text(encoding="utf-8")
-    for number, header in _listed(text):
-        if not _in_tree(header) and f'"{header}":' not in former:
-            yield number, "public-header", (
-                f"{header} is gone: forward it in {_FORMER_NAMES}")

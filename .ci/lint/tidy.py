@@ -222,18 +222,6 @@ def check_layers(path, text, lines):
                 folder_of(path), match.group(1))
 
 
-def check_former_paths(text, lines):
-    """Former paths are generated for outside programs, and not in the tree."""
-    for match in _INCLUDE.finditer(text):
-        name = match.group(1)
-        source_name = re.sub(r"\.pb\.h$", ".proto", name)
-        if (folder_of(name) in _UNSEEN and name.endswith(".h") and
-                not pathlib.Path(source_name).exists()):
-            yield lines.of(match.start(1)), "former-path", (
-                "%s is not in the tree: include the header by its current "
-                "path" % name)
-
-
 def check_include_guard(path, text, lines):
     if not path.endswith(".h"):
         return
@@ -289,7 +277,6 @@ def check_cpp(path, text, header=""):
     code, lines = source.strip(text), source.Lines(text)
     yield from check_layers(path, text, lines)
     yield from imports.check_core_order(path, text)
-    yield from imports.check_outside_program(path, text)
     yield from owners.check_owners(path, text)
     yield from check_include_guard(path, text, lines)
     yield from check_using_namespace(code, lines)
@@ -312,8 +299,6 @@ def check_file(path, text, header=""):
         findings += check_cpp(path, text, header)
     elif path.endswith("BUILD.bazel"):
         findings += check_visibility(path, text, lines)
-    elif path == imports.PUBLIC_HEADERS:
-        findings += imports.check_public_headers(text)
     excused = allowed(text)
     return sorted(f for f in findings if (f[0], f[1]) not in excused)
 
@@ -403,8 +388,6 @@ def main(argv):
         if path.endswith((".cc", ".h")) and not imports.is_outside(path):
             functions += long_functions(path, text)
             calls += mutations.calls_of(path, text, source.strip(text))
-            findings += [(path, *finding) for finding in
-                         check_former_paths(text, source.Lines(text))]
     if update:
         BASELINE.write_text(updated_baseline(functions, baseline),
                             encoding="utf-8")

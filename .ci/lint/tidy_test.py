@@ -172,23 +172,6 @@ class FrameTest(unittest.TestCase):
         self.assertEqual(rules('import "core/log/a.proto";', "core/api/b.proto"),
                          {"core-order"})
 
-    def test_public_headers(self):
-        listing = "third_party/public_headers.bzl"
-        files = {listing: '    "io": "old.h moved.h",', "io/old.h": "",
-                 "io/new.h": "",
-                 "third_party/former_names.bzl": '"io/moved.h": "io/new.h",'}
-        with tempfile.TemporaryDirectory() as root, contextlib.chdir(root):
-            for name, text in files.items():
-                pathlib.Path(name).parent.mkdir(exist_ok=True)
-                pathlib.Path(name).write_text(text)
-            self.assertEqual(rules(files[listing], listing), set())
-            self.assertEqual(rules('    "io": "gone.h",', listing),
-                             {"public-header"})
-            self.assertEqual(rules('#include "io/new.h"', "mine/a.cc"),
-                             {"internal-header"})
-            self.assertEqual(rules('#include "io/old.h"', "mine/a.cc"), set())
-            self.assertEqual(rules('#include "io/new.h"', "prod/a.cc"), set())
-
     def test_state_owner(self):
         own = "core/marathon/engine/placement/a.cc"
         other = "core/marathon/engine/volumes/a.cc"
