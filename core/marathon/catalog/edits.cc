@@ -7,6 +7,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/catalog/draft.h"
+#include "core/marathon/spec/anonymous_volumes.h"
+#include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {
@@ -126,6 +130,17 @@ RevertiblePart FindRevertiblePart(const Catalog& catalog, const Change& done,
   add({.groups = done.groups}, "the settings of groups");
   add(std::move(updated), "the removed dependencies");
   return part;
+}
+
+RunSpecPtr ScaledTo(const RunSpecPtr& spec, int instances) {
+  if (IsSingleInstance(*spec) || RunsOnEveryAgent(*spec) ||
+      (HasExclusiveVolume(*spec) && !HasReplicaVolumes(*spec) &&
+       !MayReplicateVolumes(*spec)))
+    instances = std::min(instances, 1);
+  if (spec->instances == instances) return spec;
+  auto scaled = std::make_shared<RunSpec>(*spec);
+  scaled->instances = instances;
+  return scaled;
 }
 
 }  // namespace quorate::marathon

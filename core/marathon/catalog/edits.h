@@ -53,6 +53,9 @@ struct RevertiblePart {
 RevertiblePart FindRevertiblePart(const Catalog& catalog, const Change& done,
                                   Version version);
 
+// A definition that allows only one instance gets no more.
+RunSpecPtr ScaledTo(const RunSpecPtr& spec, int instances);
+
 }  // namespace quorate::marathon
 
 #endif  // QUORATE_CORE_MARATHON_CATALOG_EDITS_H_

@@ -133,7 +133,7 @@ class Engine::Core final : public scheduler::Scheduler,
     context.witness = &witness;
     context.on_change = std::bind_front(&Projects::OnChange, &projects);
     launcher.set_named_volumes(&named_volumes);
-    launcher.set_transfers(&transfers);
+    launcher.set_offer_hook(std::bind_front(&Transfers::OnOffer, &transfers));
     supervisor.PublishTo(network);
     supervisor.set_early_pulls(&early_pulls);
     supervisor.set_coverage(&coverage);

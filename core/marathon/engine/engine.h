@@ -62,14 +62,6 @@ class VolumeSurvey;
 struct ServiceSummary;
 class WrittenFiles;
 
-struct Submitted {
-  std::string deployment_id;
-  ChangePtr change;
-};
-
-// The ids of the deployments that caused an Aborted status of Engine::Submit.
-std::vector<std::string> LockingDeployments(const absl::Status& status);
-
 class Engine {
  public:
   using Observer = std::function<void(const Event&)>;

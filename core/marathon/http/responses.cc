@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "core/client/codes.h"
-#include "core/marathon/engine/engine.h"
+#include "core/marathon/engine/deployments/preconditions.h"
 #include "core/marathon/spec/problem.h"
 
 namespace quorate::marathon {

@@ -40,6 +40,12 @@ struct Deployment {
   size_t step = 0;  // The index of the running step.
 };
 
+// A change that was accepted.
+struct Submitted {
+  std::string deployment_id;
+  ChangePtr change;
+};
+
 struct DeploymentOutcome {
   // The numbers are stored.
   enum class Result {

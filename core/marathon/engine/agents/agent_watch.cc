@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_split.h"
+#include "core/marathon/engine/placement/offer_pool.h"
 #include "core/marathon/engine/private_messages.h"
-#include "core/marathon/engine/transfers/volume_task.h"
 #include "core/marathon/placement/matcher.h"
 #include "core/wire/agent_list.h"
 

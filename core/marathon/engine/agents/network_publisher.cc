@@ -14,7 +14,6 @@
 #include "core/base/mutation.h"
 #include "core/marathon/engine/agents/instance_names.h"
 #include "core/marathon/engine/private_messages.h"
-#include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
@@ -273,7 +272,8 @@ void NetworkPublisher::PublishAll(bool asked) {
 }
 
 void NetworkPublisher::Send(const std::string& publication) {
-  Call call = PrivateMessage(kToMaster, overlay::kPublicationId, publication);
+  mesos::v1::scheduler::Call call =
+      PrivateMessage(kToMaster, overlay::kPublicationId, publication);
   calls_.Send(std::move(call), [this](const absl::Status& answer) {
     if (answer.ok()) return;
     LOG(WARNING) << "the master refused the services of the cluster network: "

@@ -189,18 +189,6 @@ void Activate(Context& context, Workload& workload, const RunSpecPtr& spec) {
   Resume(context, workload);
 }
 
-void RejectDefinition(Context& context, Workload& workload,
-                      std::string reason) {
-  workload.rejection = std::move(reason);
-  context.Touch(workload);
-}
-
-void RejectForLackOfRoom(Context& context, Workload& workload,
-                         std::string reason) {
-  workload.rejection_code = client::kNoRoomCode;
-  RejectDefinition(context, workload, std::move(reason));
-}
-
 client::Causes CausesOf(const Workload& workload, ServiceCause cause) {
   const bool lacks_balancer = cause == ServiceCause::kBalancersSilent ||
                               cause == ServiceCause::kBalancersLoading ||
@@ -209,13 +197,6 @@ client::Causes CausesOf(const Workload& workload, ServiceCause cause) {
           : lacks_balancer                 ? client::kUnconfirmedCode
                                            : client::kInstanceFailedCode,
           "app=" + workload.id};
-}
-
-void RejectDefinition(Context& context, const Instance& instance,
-                      const Task& task, std::string reason) {
-  Workload& workload = context.state.WorkloadOf(instance);
-  workload.culprit = {.task_id = task.id, .agent_id = instance.agent->id};
-  RejectDefinition(context, workload, std::move(reason));
 }
 
 void ForgetWorkload(Context& context, const Workload& workload) {

@@ -24,14 +24,6 @@ void ApplyChange(Context& context, const ChangePtr& change);
 // version resets the back-off and ends a suspension.
 void Activate(Context& context, Workload& workload, const RunSpecPtr& spec);
 
-// Fails the deployment that verifies `workload`, at the end of this turn.
-void RejectDefinition(Context& context, Workload& workload, std::string reason);
-// Fails it because no agent has room for the definition.
-void RejectForLackOfRoom(Context& context, Workload& workload,
-                         std::string reason);
-// Fails the deployment for a fault that the output of `task` may explain.
-void RejectDefinition(Context& context, const Instance& instance,
-                      const Task& task, std::string reason);
 // The codes of a deployment that fails because of `workload`.
 client::Causes CausesOf(const Workload& workload,
                         ServiceCause cause = ServiceCause::kNone);

@@ -25,11 +25,12 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/http/timeout.h"
+#include "core/marathon/catalog/edits.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/deployments/canaries.h"
 #include "core/marathon/engine/deployments/name_servers.h"
 #include "core/marathon/engine/deployments/rollback_scope.h"
-#include "core/marathon/engine/engine.h"
+#include "core/marathon/state/deployment.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {

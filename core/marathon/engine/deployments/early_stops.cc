@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/marathon/engine/deployments/definitions.h"
+#include "core/marathon/engine/verdict/holds.h"
 #include "core/marathon/placement/open_offer.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/residency.h"
@@ -105,17 +106,6 @@ bool WaitsOnlyForOffers(const Context& context, const Workload& workload) {
 }
 
 }  // namespace
-
-std::vector<Workload*> StoppedLater(State& state, const Deployment& running) {
-  std::vector<Workload*> removed;
-  for (size_t i = running.step + 1; i < running.plan->steps.size(); ++i) {
-    for (const Action& action : running.plan->steps[i]) {
-      if (action.type == Action::Type::kStop)
-        removed.push_back(&state.WorkloadFor(action.id));
-    }
-  }
-  return removed;
-}
 
 void EarlyStops::Watch() {
   if (scheduled_ ||

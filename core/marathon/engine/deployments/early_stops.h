@@ -15,9 +15,6 @@
 
 namespace quorate::marathon {
 
-// The workloads that later steps stop, in that order.
-std::vector<Workload*> StoppedLater(State& state, const Deployment& running);
-
 class EarlyStops {
  public:
   EarlyStops(Context& context, const CallQueue& calls)

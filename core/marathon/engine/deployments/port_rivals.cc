@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "core/marathon/engine/deployments/early_stops.h"
+#include "core/marathon/engine/verdict/holds.h"
 
 namespace quorate::marathon {
 namespace {

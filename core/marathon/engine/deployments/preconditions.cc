@@ -8,7 +8,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/marathon/engine/deployments/migrations.h"
-#include "core/marathon/engine/engine.h"
 #include "core/marathon/planner/indexes.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/problem.h"

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "core/marathon/state/state.h"
@@ -16,8 +17,11 @@ namespace quorate::marathon {
 // The running deployments that hold an app or pod of `change`.
 std::set<std::string> LocksOf(const State& state, const Change& change);
 
-// Aborted if there are any; see LockingDeployments.
+// Aborted if there are any.
 absl::Status CheckUnlocked(const State& state, const Change& change);
+
+// The ids of the deployments that caused such a status.
+std::vector<std::string> LockingDeployments(const absl::Status& status);
 
 // A definition cannot change an app's persistent volumes, but restoring a
 // group's version can, if the app was deleted and created again since then.

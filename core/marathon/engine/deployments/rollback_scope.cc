@@ -9,7 +9,6 @@
 #include "core/marathon/catalog/edits.h"
 #include "core/marathon/engine/deployments/first_starts.h"
 #include "core/marathon/engine/deployments/migrations.h"
-#include "core/marathon/engine/projects/project.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"

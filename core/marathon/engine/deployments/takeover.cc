@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "core/base/mutation.h"
+#include "core/marathon/catalog/edits.h"
 #include "core/marathon/engine/deployments/canaries.h"
 #include "core/marathon/engine/deployments/migrations.h"
-#include "core/marathon/engine/projects/project.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/service_policies.h"
 

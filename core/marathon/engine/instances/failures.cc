@@ -9,10 +9,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
-#include "core/marathon/engine/deployments/definitions.h"
 #include "core/marathon/engine/deployments/first_starts.h"
 #include "core/marathon/engine/deployments/pinned_images.h"
 #include "core/marathon/engine/deployments/port_rivals.h"
+#include "core/marathon/engine/deployments/rejections.h"
 #include "core/marathon/engine/modes/modes.h"
 #include "core/marathon/engine/modes/one_shots.h"
 #include "core/marathon/engine/volumes/missing_migrations.h"

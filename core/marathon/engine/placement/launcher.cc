@@ -13,7 +13,6 @@
 #include "core/marathon/engine/placement/homes.h"
 #include "core/marathon/engine/placement/kept_room.h"
 #include "core/marathon/engine/placement/sidecars.h"
-#include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/health/monitor.h"
@@ -193,9 +192,8 @@ void Launcher::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
         .position = slots.size()}));
     const bool is_for_apps = !IsForVolumeReader(offer);
     if (is_for_apps) reservations_.OnOffer(slot.offer, slot.operations());
-    if (transfers_)
-      transfers_->OnOffer(slot, {context_.clock.WallNow(), home_region_,
-                                 nullptr, &context_.state.agents});
+    offer_hook_(slot, {context_.clock.WallNow(), home_region_, nullptr,
+                       &context_.state.agents});
     if (!is_for_apps) continue;
     kept.TakeFrom(slot.offer);
     latest_[offer.agent_id().value()] = slots.back();
@@ -490,6 +488,7 @@ LaunchSettings Launcher::SettingsFor(const RunSpec& spec) const {
 }
 
 void Launcher::Answer(const std::vector<std::shared_ptr<OfferSlot>>& slots) {
+  using mesos::v1::scheduler::Call;
   Call decline;
   for (const std::shared_ptr<OfferSlot>& each : slots) {
     OfferSlot& slot = *each;

@@ -8,6 +8,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -30,8 +31,6 @@ namespace quorate::marathon {
 
 class NamedVolumes;
 
-class Transfers;
-
 class Launcher {
  public:
   Launcher(Context& context, CallQueue& calls, OfferDemand& demand,
@@ -44,8 +43,9 @@ class Launcher {
 
   // Required before an app with a named volume is launched.
   void set_named_volumes(NamedVolumes* volumes) { named_volumes_ = volumes; }
-  // The transfers see each offer before the launch queue does.
-  void set_transfers(Transfers* transfers) { transfers_ = transfers; }
+  // `hook` may take from each offer before the launch queue sees it.
+  using OfferHook = std::function<void(OfferSlot&, const MatchContext&)>;
+  void set_offer_hook(OfferHook hook) { offer_hook_ = std::move(hook); }
   void SetHomeRegion(const std::string& region) { home_region_ = region; }
   void OnOffers(const mesos::v1::scheduler::Event::Offers& offers);
 
@@ -121,7 +121,7 @@ class Launcher {
   Tracker& tracker_;
   Reservations& reservations_;
   NamedVolumes* named_volumes_ = nullptr;
-  Transfers* transfers_ = nullptr;
+  OfferHook offer_hook_ = [](OfferSlot&, const MatchContext&) {};
   std::string home_region_;
   std::map<std::string, Candidate> candidates_;  // By id.
   // The order of service. A candidate that has launched goes to the end.

@@ -13,9 +13,15 @@
 
 #include "core/api/scheduler.pb.h"
 #include "core/marathon/placement/open_offer.h"
+#include "core/volume_protocol/inquiry/channel.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {
+
+// True for an offer that only a task that reads a volume may use.
+inline bool IsForVolumeReader(const mesos::v1::Offer& offer) {
+  return offer.id().value().ends_with(volumes::kReaderOfferSuffix);
+}
 
 // One offer, and its answer so far.
 struct OfferSlot {

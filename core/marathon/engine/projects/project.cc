@@ -115,15 +115,4 @@ bool HasNoInstances(const Catalog::Specs& services) {
       services, [](const auto& each) { return each.second->instances == 0; });
 }
 
-RunSpecPtr ScaledTo(const RunSpecPtr& spec, int instances) {
-  if (IsSingleInstance(*spec) || RunsOnEveryAgent(*spec) ||
-      (HasExclusiveVolume(*spec) && !HasReplicaVolumes(*spec) &&
-       !MayReplicateVolumes(*spec)))
-    instances = std::min(instances, 1);
-  if (spec->instances == instances) return spec;
-  auto scaled = std::make_shared<RunSpec>(*spec);
-  scaled->instances = instances;
-  return scaled;
-}
-
 }  // namespace quorate::marathon

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "core/marathon/catalog/catalog.h"
+#include "core/marathon/catalog/edits.h"
 #include "core/marathon/state/revisions.h"
 
 namespace quorate::marathon {
@@ -119,9 +120,6 @@ std::vector<std::string> DifferingServices(const Catalog::Specs& a,
 std::vector<std::string> FeaturesOf(const RunSpec& spec, int instances);
 
 bool HasNoInstances(const Catalog::Specs& services);
-
-// A definition that allows only one instance gets no more.
-RunSpecPtr ScaledTo(const RunSpecPtr& spec, int instances);
 
 }  // namespace quorate::marathon
 

@@ -93,10 +93,6 @@ void SetResticVariables(const records::Transfer& transfer,
 
 }  // namespace
 
-bool IsForVolumeReader(const mesos::v1::Offer& offer) {
-  return offer.id().value().ends_with(volumes::kReaderOfferSuffix);
-}
-
 VolumeTask::VolumeTask(const TransferContext& context,
                        records::Transfer& transfer, Plan plan)
     : context_(context),

@@ -20,9 +20,6 @@ namespace quorate::marathon {
 
 inline constexpr char kVolumeTaskPrefix[] = "quorate-volume.";
 
-// True for an offer that only a task with Plan::only_reads may use.
-bool IsForVolumeReader(const mesos::v1::Offer& offer);
-
 class VolumeTask {
  public:
   struct Plan {

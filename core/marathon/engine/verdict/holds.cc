@@ -73,4 +73,15 @@ bool HasLaunchedAll(const State& state, const Workload& workload) {
                               });
 }
 
+std::vector<Workload*> StoppedLater(State& state, const Deployment& running) {
+  std::vector<Workload*> removed;
+  for (size_t i = running.step + 1; i < running.plan->steps.size(); ++i) {
+    for (const Action& action : running.plan->steps[i]) {
+      if (action.type == Action::Type::kStop)
+        removed.push_back(&state.WorkloadFor(action.id));
+    }
+  }
+  return removed;
+}
+
 }  // namespace quorate::marathon

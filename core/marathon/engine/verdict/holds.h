@@ -3,6 +3,8 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_VERDICT_HOLDS_H_
 #define QUORATE_CORE_MARATHON_ENGINE_VERDICT_HOLDS_H_
 
+#include <vector>
+
 #include "core/marathon/state/state.h"
 
 namespace quorate::marathon {
@@ -21,6 +23,9 @@ bool OwesProof(const State& state, const Workload& workload);
 bool HoldsDeployment(const State& state, const Workload& workload);
 // True if the workload's deployment has launched all that it will.
 bool HasLaunchedAll(const State& state, const Workload& workload);
+
+// The workloads that later steps stop, in that order.
+std::vector<Workload*> StoppedLater(State& state, const Deployment& running);
 
 }  // namespace quorate::marathon
 

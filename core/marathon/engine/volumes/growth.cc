@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/marathon/engine/deployments/definitions.h"
+#include "core/marathon/engine/deployments/rejections.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
 

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
-#include "core/marathon/engine/deployments/definitions.h"
+#include "core/marathon/engine/deployments/rejections.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/spec/residency.h"
 

@@ -82,6 +82,7 @@ void StrandedResidents::AskForAllTasksSoon() {
   if (std::exchange(question_pending_, true)) return;
   question_ = context_.clock.RunAfter(kQuestionDelay, [this] {
     question_pending_ = false;
+    using mesos::v1::scheduler::Call;
     Call call;
     call.set_type(Call::RECONCILE);
     call.mutable_reconcile();
