@@ -34,9 +34,9 @@ void CheckCredentials(absl::string_view text) {
   const auto store = CredentialStore::Parse(text);
   const auto credentials = ParseCredentials(text);
   if (!store.ok() || !credentials.ok()) return;
-  for (const Credential& credential : *credentials) {
-    CHECK(ParseBasicAuthorization(BasicAuthorization(credential)) ==
-          credential);
+  for (const crypto::Credential& credential : *credentials) {
+    CHECK(crypto::ParseBasicAuthorization(
+              crypto::BasicAuthorization(credential)) == credential);
     CHECK(store->AcceptsQuickly(credential));
     CHECK(!store->AcceptsQuickly({credential.principal, ""}));
   }
@@ -51,9 +51,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   CheckAcls(text);
   CheckCredentials(text);
   CHECK(!VerifyToken("a key that no input knows", text).ok());
-  if (const auto verifier = ParseVerifier(text); verifier.ok()) {
-    CHECK(ParseVerifier(VerifierText(*verifier)).ok());
+  if (const auto verifier = crypto::ParseVerifier(text); verifier.ok()) {
+    CHECK(crypto::ParseVerifier(crypto::VerifierText(*verifier)).ok());
   }
-  ParseBasicAuthorization(text);
+  crypto::ParseBasicAuthorization(text);
   return 0;
 }

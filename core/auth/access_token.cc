@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 #include "io/status_macros.h"
 
 namespace quorate::auth {
@@ -51,10 +51,11 @@ std::optional<std::string> AccessTokenOf(const http::Request& request) {
 absl::StatusOr<std::string> VerifyAccessToken(const TokenSource& source,
                                               absl::string_view token,
                                               io::WallTime now) {
-  const std::string hash = Sha256(token);
+  const std::string hash = crypto::Sha256(token);
   ASSIGN_OR_RETURN(const auto found, source.Find(TokenIdOf(hash)));
   const std::optional<TokenGrant>& grant = found;
-  if (grant && ConstantTimeEquals(grant->hash, hash) && now < grant->expires) {
+  if (grant && crypto::ConstantTimeEquals(grant->hash, hash) &&
+      now < grant->expires) {
     return grant->principal;
   }
   return absl::UnauthenticatedError(absl::StrCat(

@@ -9,9 +9,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/auth/secret.h"
 #include "core/auth/secret_name.h"
 #include "core/auth/strict_json.h"
+#include "core/crypto/secret.h"
 #include "core/flags/text.h"
 #include "io/status_macros.h"
 
@@ -247,7 +247,8 @@ absl::StatusOr<Acls> Acls::Parse(absl::string_view text) {
     ASSIGN_OR_RETURN(acls.rules_[i],
                      ParseRules(kActionTable[i], root[kActionTable[i].name]));
   }
-  acls.fingerprint_ = absl::BytesToHexString(Sha256(text).substr(0, 16));
+  acls.fingerprint_ =
+      absl::BytesToHexString(crypto::Sha256(text).substr(0, 16));
   return acls;
 }
 
@@ -261,7 +262,7 @@ void Acls::Prepend(Action action, const std::vector<Rule>& rules) {
                       absl::StrJoin(side->values, "\n"));
     }
   }
-  fingerprint_ = absl::BytesToHexString(Sha256(text).substr(0, 16));
+  fingerprint_ = absl::BytesToHexString(crypto::Sha256(text).substr(0, 16));
 }
 
 void Acls::AddAdministrators(const std::set<std::string>& principals) {
@@ -273,7 +274,8 @@ void Acls::AddAdministrators(const std::set<std::string>& principals) {
       rules_[i].push_back(rule);
   }
   fingerprint_ = absl::BytesToHexString(
-      Sha256(fingerprint_ + absl::StrJoin(principals, "\n")).substr(0, 16));
+      crypto::Sha256(fingerprint_ + absl::StrJoin(principals, "\n"))
+          .substr(0, 16));
 }
 
 void Acls::AddTaskReaders(const Entity& principals,
@@ -283,7 +285,7 @@ void Acls::AddTaskReaders(const Entity& principals,
   const std::string text =
       absl::StrCat(fingerprint_, absl::StrJoin(principals.values, "\n"), "\t",
                    absl::StrJoin(prefixes, "\n"));
-  fingerprint_ = absl::BytesToHexString(Sha256(text).substr(0, 16));
+  fingerprint_ = absl::BytesToHexString(crypto::Sha256(text).substr(0, 16));
 }
 
 bool Acls::ShowsTasksOf(absl::string_view owner, Name principal) const {

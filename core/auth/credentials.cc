@@ -16,8 +16,8 @@ namespace quorate::auth {
 namespace {
 
 struct Entry {
-  Credential credential;
-  std::optional<Verifier> verifier = std::nullopt;
+  crypto::Credential credential;
+  std::optional<crypto::Verifier> verifier = std::nullopt;
 };
 
 absl::Status Check(const Entry& entry, absl::string_view place) {
@@ -62,7 +62,8 @@ absl::StatusOr<Entry> ParseJsonEntry(const json::Value& value,
   Entry entry{{std::string(value["principal"].AsString()),
                std::string(value["secret"].AsString())}};
   if (hash.is_string()) {
-    absl::StatusOr<Verifier> verifier = ParseVerifier(hash.AsString());
+    absl::StatusOr<crypto::Verifier> verifier =
+        crypto::ParseVerifier(hash.AsString());
     if (!verifier.ok()) return InvalidAt(place, verifier.status().message());
     entry.verifier = *std::move(verifier);
   }
@@ -125,10 +126,10 @@ absl::StatusOr<std::vector<Entry>> ParseEntries(absl::string_view bytes) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<Credential>> ParseCredentials(
+absl::StatusOr<std::vector<crypto::Credential>> ParseCredentials(
     absl::string_view text) {
   ASSIGN_OR_RETURN(std::vector<Entry> entries, ParseEntries(text));
-  std::vector<Credential> credentials;
+  std::vector<crypto::Credential> credentials;
   for (Entry& entry : entries) {
     if (entry.verifier) {
       return absl::InvalidArgumentError(
@@ -140,31 +141,31 @@ absl::StatusOr<std::vector<Credential>> ParseCredentials(
   return credentials;
 }
 
-absl::StatusOr<Credential> ParseCredential(absl::string_view text) {
+absl::StatusOr<crypto::Credential> ParseCredential(absl::string_view text) {
   ASSIGN_OR_RETURN(const auto credentials, ParseCredentials(text));
   if (credentials.size() == 1) return credentials.front();
   return absl::InvalidArgumentError(absl::StrCat(
       "expected one credential, but the file has ", credentials.size()));
 }
 
-absl::StatusOr<Credential> ParseSecret(absl::string_view principal,
-                                       absl::string_view text) {
+absl::StatusOr<crypto::Credential> ParseSecret(absl::string_view principal,
+                                               absl::string_view text) {
   ASSIGN_OR_RETURN(const std::string secret, DecodeFile(text));
   Entry entry{{std::string(principal), std::string(flags::Trim(secret))}};
   RETURN_IF_ERROR(Check(entry, "the credential"));
   return std::move(entry.credential);
 }
 
-absl::StatusOr<Credential> ParseLogin(absl::string_view text) {
+absl::StatusOr<crypto::Credential> ParseLogin(absl::string_view text) {
   const std::string decoded = DecodeFile(text).value_or("");
   const absl::string_view token = flags::Trim(decoded);
-  if (IsAccessToken(token)) return Credential{"", std::string(token)};
+  if (IsAccessToken(token)) return crypto::Credential{"", std::string(token)};
   return ParseCredential(text);
 }
 
-std::string LoginAuthorization(const Credential& login) {
+std::string LoginAuthorization(const crypto::Credential& login) {
   return login.principal.empty() ? "Bearer " + login.secret
-                                 : BasicAuthorization(login);
+                                 : crypto::BasicAuthorization(login);
 }
 
 absl::StatusOr<CredentialStore> CredentialStore::Parse(absl::string_view text) {
@@ -183,7 +184,7 @@ absl::StatusOr<CredentialStore> CredentialStore::Parse(absl::string_view text) {
       if (!store.decoy_) store.decoy_ = entry.verifier;
       secret.verifier = std::move(entry.verifier);
     } else {
-      secret.digest = Sha256(clear);
+      secret.digest = crypto::Sha256(clear);
       secret.clear = std::move(clear);
     }
   }
@@ -198,12 +199,13 @@ std::vector<std::string> CredentialStore::Names() const {
 }
 
 void CredentialStore::Set(const std::string& principal,
-                          const std::vector<Verifier>& verifiers) {
+                          const std::vector<crypto::Verifier>& verifiers) {
   std::vector<Secret>& secrets = secrets_[principal];
   secrets.clear();
-  for (const Verifier& verifier : verifiers) {
+  for (const crypto::Verifier& verifier : verifiers) {
     secrets.emplace_back().verifier = verifier;
-    if (!decoy_ && verifier.iterations <= kMaxIterations) decoy_ = verifier;
+    if (!decoy_ && verifier.iterations <= crypto::kMaxIterations)
+      decoy_ = verifier;
   }
 }
 
@@ -214,37 +216,39 @@ void CredentialStore::KeepVerified(const CredentialStore& earlier) {
     for (Secret& secret : secrets) {
       for (const Secret& old : found->second) {
         if (secret.verifier && old.verifier &&
-            VerifierText(*secret.verifier) == VerifierText(*old.verifier))
+            crypto::VerifierText(*secret.verifier) ==
+                crypto::VerifierText(*old.verifier))
           secret.digest = old.digest;
       }
     }
   }
 }
 
-bool CredentialStore::AcceptsQuickly(const Credential& credential) const {
-  const std::string digest = Sha256(credential.secret);
+bool CredentialStore::AcceptsQuickly(
+    const crypto::Credential& credential) const {
+  const std::string digest = crypto::Sha256(credential.secret);
   const auto found = secrets_.find(credential.principal);
   if (found == secrets_.end()) return false;
   bool accepted = false;
   for (const Secret& secret : found->second) {
-    accepted |= ConstantTimeEquals(secret.digest, digest);
+    accepted |= crypto::ConstantTimeEquals(secret.digest, digest);
   }
   return accepted;
 }
 
-bool CredentialStore::AcceptsSlowly(const Credential& credential) {
+bool CredentialStore::AcceptsSlowly(const crypto::Credential& credential) {
   bool compared = false;
   const auto found = secrets_.find(credential.principal);
   if (found != secrets_.end()) {
     for (Secret& secret : found->second) {
       if (secret.clear) continue;
       compared = true;
-      if (!Verifies(*secret.verifier, credential.secret)) continue;
-      secret.digest = Sha256(credential.secret);
+      if (!crypto::Verifies(*secret.verifier, credential.secret)) continue;
+      secret.digest = crypto::Sha256(credential.secret);
       return true;
     }
   }
-  if (!compared && decoy_) Verifies(*decoy_, credential.secret);
+  if (!compared && decoy_) crypto::Verifies(*decoy_, credential.secret);
   return false;
 }
 
@@ -269,17 +273,19 @@ std::vector<std::string> CredentialStore::ClearSecrets(
   return clear;
 }
 
-std::vector<Verifier> CredentialStore::Verifiers(absl::string_view principal) {
-  return Verifiers(principal, Sha256(principal).substr(0, 16));
+std::vector<crypto::Verifier> CredentialStore::Verifiers(
+    absl::string_view principal) {
+  return Verifiers(principal, crypto::Sha256(principal).substr(0, 16));
 }
 
-std::vector<Verifier> CredentialStore::Verifiers(absl::string_view principal,
-                                                 absl::string_view salt) {
-  std::vector<Verifier> verifiers;
+std::vector<crypto::Verifier> CredentialStore::Verifiers(
+    absl::string_view principal, absl::string_view salt) {
+  std::vector<crypto::Verifier> verifiers;
   const auto found = secrets_.find(principal);
   if (found == secrets_.end()) return verifiers;
   for (Secret& secret : found->second) {
-    if (!secret.verifier) secret.verifier = MakeVerifier(*secret.clear, salt);
+    if (!secret.verifier)
+      secret.verifier = crypto::MakeVerifier(*secret.clear, salt);
     verifiers.push_back(*secret.verifier);
   }
   return verifiers;

@@ -19,7 +19,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 
 namespace quorate::auth {
 
@@ -29,18 +29,18 @@ inline constexpr size_t kMaxSecretBytes = 4096;
 
 // Errors are InvalidArgument. They name the entry and never quote a secret.
 // At least one entry, and none is hashed.
-absl::StatusOr<std::vector<Credential>> ParseCredentials(
+absl::StatusOr<std::vector<crypto::Credential>> ParseCredentials(
     absl::string_view text);
 // Exactly one entry.
-absl::StatusOr<Credential> ParseCredential(absl::string_view text);
+absl::StatusOr<crypto::Credential> ParseCredential(absl::string_view text);
 // A file that holds only a secret, which may end with a line break.
-absl::StatusOr<Credential> ParseSecret(absl::string_view principal,
-                                       absl::string_view text);
+absl::StatusOr<crypto::Credential> ParseSecret(absl::string_view principal,
+                                               absl::string_view text);
 // What an HTTP client logs in with: one entry, or only an access token, which
 // is returned as a secret without a principal.
-absl::StatusOr<Credential> ParseLogin(absl::string_view text);
+absl::StatusOr<crypto::Credential> ParseLogin(absl::string_view text);
 // The value of the Authorization header for such a login.
-std::string LoginAuthorization(const Credential& login);
+std::string LoginAuthorization(const crypto::Credential& login);
 
 // The principals that a server accepts.
 class CredentialStore {
@@ -51,9 +51,9 @@ class CredentialStore {
 
   // Compares with the secrets that are stored in clear or were verified before,
   // which takes about a microsecond.
-  bool AcceptsQuickly(const Credential& credential) const;
+  bool AcceptsQuickly(const crypto::Credential& credential) const;
   // Compares with the hashed secrets, and remembers a match.
-  bool AcceptsSlowly(const Credential& credential);
+  bool AcceptsSlowly(const crypto::Credential& credential);
   // The PBKDF2 iterations that AcceptsSlowly takes. They are spent for unknown
   // principals too, so that the time does not show which ones exist.
   size_t SlowCost(absl::string_view principal) const;
@@ -63,18 +63,18 @@ class CredentialStore {
   }
   size_t principals() const { return secrets_.size(); }
   // For challenge-response. Empty for an unknown principal.
-  std::vector<Verifier> Verifiers(absl::string_view principal);
+  std::vector<crypto::Verifier> Verifiers(absl::string_view principal);
   // Like the overload above, but uses `salt` for the secrets that are stored in
   // clear.
-  std::vector<Verifier> Verifiers(absl::string_view principal,
-                                  absl::string_view salt);
+  std::vector<crypto::Verifier> Verifiers(absl::string_view principal,
+                                          absl::string_view salt);
   // For CRAM-MD5: the principal's secrets that are not stored as hashes.
   std::vector<std::string> ClearSecrets(absl::string_view principal) const;
 
   std::vector<std::string> Names() const;
   // Replaces the principal's secrets. Without any, only its tokens are valid.
   void Set(const std::string& principal,
-           const std::vector<Verifier>& verifiers);
+           const std::vector<crypto::Verifier>& verifiers);
   void Remove(const std::string& principal) { secrets_.erase(principal); }
   // Accepts quickly what `earlier` has verified, where the hash is the same.
   void KeepVerified(const CredentialStore& earlier);
@@ -85,12 +85,12 @@ class CredentialStore {
     // of the secret out of the time of a comparison.
     std::string digest;
     std::optional<std::string> clear;
-    std::optional<Verifier> verifier;
+    std::optional<crypto::Verifier> verifier;
   };
 
   std::map<std::string, std::vector<Secret>, std::less<>> secrets_;
   // The first hashed secret, if there is one.
-  std::optional<Verifier> decoy_;
+  std::optional<crypto::Verifier> decoy_;
 };
 
 }  // namespace quorate::auth

@@ -64,22 +64,25 @@ TEST(SecretTest, MatchesTheExampleOfRfc7677) {
       "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,"
       "s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096,"
       "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
-  const Verifier verifier =
-      *ParseVerifier(VerifierText(MakeVerifier("pencil", salt)));
-  EXPECT_EQ(absl::Base64Escape(HmacSha256(verifier.server_key, exchange)),
-            "6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=");
-  EXPECT_TRUE(Verifies(verifier, "pencil"));
-  EXPECT_FALSE(Verifies(verifier, "pencil "));
+  const crypto::Verifier verifier = *crypto::ParseVerifier(
+      crypto::VerifierText(crypto::MakeVerifier("pencil", salt)));
+  EXPECT_EQ(
+      absl::Base64Escape(crypto::HmacSha256(verifier.server_key, exchange)),
+      "6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=");
+  EXPECT_TRUE(crypto::Verifies(verifier, "pencil"));
+  EXPECT_FALSE(crypto::Verifies(verifier, "pencil "));
 }
 
 TEST(SecretTest, BasicAuthorization) {
-  const Credential credential = {"user", "pass:word"};
-  EXPECT_EQ(ParseBasicAuthorization(BasicAuthorization(credential)),
-            credential);
-  EXPECT_EQ(ParseBasicAuthorization("basic  YTpi"), (Credential{"a", "b"}));
+  const crypto::Credential credential = {"user", "pass:word"};
+  EXPECT_EQ(
+      crypto::ParseBasicAuthorization(crypto::BasicAuthorization(credential)),
+      credential);
+  EXPECT_EQ(crypto::ParseBasicAuthorization("basic  YTpi"),
+            (crypto::Credential{"a", "b"}));
   for (const char* bad :
        {"", "Basic", "Basic YWI=", "Basic !", "Bearer YTpi"}) {
-    EXPECT_EQ(ParseBasicAuthorization(bad), std::nullopt) << bad;
+    EXPECT_EQ(crypto::ParseBasicAuthorization(bad), std::nullopt) << bad;
   }
 }
 
@@ -88,7 +91,7 @@ TEST(CredentialsTest, AcceptsEveryForm) {
        {R"({"principal": "a", "secret": "b"})",
         R"({"credentials": [{"principal": "a", "secret": "b"}]})", "a b", "a:b",
         "\xEF\xBB\xBF# comment\r\n\r\n a\tb \r\n"}) {
-    EXPECT_EQ(*ParseCredential(text), (Credential{"a", "b"})) << text;
+    EXPECT_EQ(*ParseCredential(text), (crypto::Credential{"a", "b"})) << text;
   }
   EXPECT_EQ(ParseSecret("a", "b c\r\n")->secret, "b c");
 }
@@ -115,20 +118,22 @@ TEST(CredentialsTest, APrincipalMayHaveAnOldAndANewSecret) {
       R"({"credentials": [{"principal": "a", "secret": "old"},
                           {"principal": "b", "secret": "other"},
                           {"principal": "a", "secret_hash": ")",
-      VerifierText(MakeVerifier("new", "salt")), "\"}]}"));
+      crypto::VerifierText(crypto::MakeVerifier("new", "salt")), "\"}]}"));
   EXPECT_TRUE(store.AcceptsQuickly({"a", "old"}));
   EXPECT_FALSE(store.AcceptsQuickly({"a", "new"}));
   EXPECT_TRUE(store.AcceptsSlowly({"a", "new"}));
   EXPECT_TRUE(store.AcceptsQuickly({"a", "new"}));
-  for (const Credential& wrong :
-       {Credential{"a", "other"}, {"a", ""}, {"b", "new"}, {"c", "new"}}) {
+  for (const crypto::Credential& wrong : {crypto::Credential{"a", "other"},
+                                          {"a", ""},
+                                          {"b", "new"},
+                                          {"c", "new"}}) {
     EXPECT_FALSE(store.AcceptsQuickly(wrong) || store.AcceptsSlowly(wrong));
-    EXPECT_EQ(store.SlowCost(wrong.principal), kDefaultIterations);
+    EXPECT_EQ(store.SlowCost(wrong.principal), crypto::kDefaultIterations);
   }
-  const std::vector<Verifier> verifiers = store.Verifiers("a");
+  const std::vector<crypto::Verifier> verifiers = store.Verifiers("a");
   ASSERT_EQ(verifiers.size(), 2);
-  EXPECT_TRUE(Verifies(verifiers[0], "old"));
-  EXPECT_TRUE(Verifies(verifiers[1], "new"));
+  EXPECT_TRUE(crypto::Verifies(verifiers[0], "old"));
+  EXPECT_TRUE(crypto::Verifies(verifiers[1], "new"));
 }
 
 TEST(TokenTest, OnlyAnUnchangedTokenOfThisKeyIsValid) {

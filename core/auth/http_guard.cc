@@ -23,9 +23,9 @@ std::string QuotedName(absl::string_view name) {
       "'", flags::Printable(name.substr(0, kMaxQuotedNameBytes)), "'");
 }
 
-std::optional<Credential> CredentialOf(const Request& request) {
+std::optional<crypto::Credential> CredentialOf(const Request& request) {
   const auto header = request.headers.Get("Authorization");
-  return header ? ParseBasicAuthorization(*header) : std::nullopt;
+  return header ? crypto::ParseBasicAuthorization(*header) : std::nullopt;
 }
 
 // A browser would answer a Basic challenge with a dialog of its own, in front
@@ -134,7 +134,7 @@ bool HttpGuard::Requires(Realm realm) const {
   return true;
 }
 
-absl::Status HttpGuard::Verify(const Credential& credential) {
+absl::Status HttpGuard::Verify(const crypto::Credential& credential) {
   CredentialStore& store = settings_.credentials();
   if (store.AcceptsQuickly(credential)) return absl::OkStatus();
   absl::Status wrong =
@@ -146,7 +146,8 @@ absl::Status HttpGuard::Verify(const Credential& credential) {
     spent_iterations_ = 0;
   }
   // A few wrong tries of a person's slow hash must leave time for the daemons.
-  const bool is_slow = store.SlowCost(credential.principal) >= kMaxIterations;
+  const bool is_slow =
+      store.SlowCost(credential.principal) >= crypto::kMaxIterations;
   if (spent_iterations_ >= kIterationsPerSecond / (is_slow ? 2 : 1)) {
     return absl::ResourceExhaustedError(
         "The server is receiving too many wrong passwords; try again later");
@@ -184,7 +185,7 @@ void HttpGuard::WatchTokens() {
 
 Refusal HttpGuard::Authenticate(Realm realm, Request& request) {
   const Config& config = settings_.config();
-  std::optional<Credential> credential;
+  std::optional<crypto::Credential> credential;
   std::optional<std::string> token;
   if (config.credentials && realm != Realm::kPublic) {
     credential = CredentialOf(request);

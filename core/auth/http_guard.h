@@ -71,7 +71,8 @@ class HttpGuard {
   // Wrong passwords may take this many PBKDF2 iterations per second, about a
   // tenth of a core. Beyond that, a password that has not been verified before
   // gets status 429, and the event loop stays responsive.
-  static constexpr int64_t kIterationsPerSecond = 50 * kDefaultIterations;
+  static constexpr int64_t kIterationsPerSecond =
+      50 * crypto::kDefaultIterations;
 
   // `clock` and `settings` outlive the guard. `hostname` is the server's own.
   HttpGuard(io::Clock& clock, Settings& settings,
@@ -116,7 +117,7 @@ class HttpGuard {
  private:
   bool Requires(Realm realm) const;
   // Unauthenticated, or ResourceExhausted if there is no time to check it.
-  absl::Status Verify(const Credential& credential);
+  absl::Status Verify(const crypto::Credential& credential);
   // The principal. Fails with Unauthenticated or Unavailable.
   absl::StatusOr<std::string> VerifyToken(absl::string_view token) const;
   void WatchTokens();

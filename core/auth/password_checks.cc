@@ -8,7 +8,8 @@
 namespace quorate::auth {
 namespace {
 
-static_assert(kMaxSecretsPerPrincipal * kMaxIterations < kPasswordIterations);
+static_assert(kMaxSecretsPerPrincipal * crypto::kMaxIterations <
+              crypto::kPasswordIterations);
 
 http::Response TooManyPasswords() {
   return http::Response::Text(
@@ -18,7 +19,7 @@ http::Response TooManyPasswords() {
 }  // namespace
 
 bool HasSlowHash(const CredentialStore& store, absl::string_view principal) {
-  return store.SlowCost(principal) >= kPasswordIterations;
+  return store.SlowCost(principal) >= crypto::kPasswordIterations;
 }
 
 http::Handler PasswordChecks::Before(http::Handler handler) {
@@ -49,15 +50,17 @@ std::optional<http::Response> PasswordChecks::CheckHead(
 absl::StatusOr<PasswordChecks::Check*> PasswordChecks::CheckFor(
     const http::Request& request) {
   const auto header = request.headers.Get("Authorization");
-  const auto login = header ? ParseBasicAuthorization(*header) : std::nullopt;
+  const auto login =
+      header ? crypto::ParseBasicAuthorization(*header) : std::nullopt;
   CredentialStore& store = settings_.credentials();
   if (!login || !HasSlowHash(store, login->principal) ||
       store.AcceptsQuickly(*login)) {
     return nullptr;
   }
-  const std::vector<Verifier> hashes = store.Verifiers(login->principal);
+  const std::vector<crypto::Verifier> hashes =
+      store.Verifiers(login->principal);
   const Key key(login->principal,
-                HmacSha256(hashes.front().stored_key, login->secret));
+                crypto::HmacSha256(hashes.front().stored_key, login->secret));
   if (!checks_.contains(key)) {
     const size_t own = std::ranges::count_if(checks_, [&](const auto& each) {
       return each.first.first == login->principal;
@@ -71,8 +74,8 @@ absl::StatusOr<PasswordChecks::Check*> PasswordChecks::CheckFor(
 }
 
 // The work has its own copy of the hash, since the password may be changed.
-void PasswordChecks::Start(const Key& key, const Credential& login,
-                           const std::vector<Verifier>& hashes) {
+void PasswordChecks::Start(const Key& key, const crypto::Credential& login,
+                           const std::vector<crypto::Verifier>& hashes) {
   const auto copy = std::make_shared<CredentialStore>();
   copy->Set(login.principal, hashes);
   if (queue_ == nullptr) queue_ = environment_.NewWorkQueue("passwords");

@@ -58,8 +58,8 @@ class PasswordChecks {
 
   // Returns the check for which the request must wait, or null.
   absl::StatusOr<Check*> CheckFor(const http::Request& request);
-  void Start(const Key& key, const Credential& login,
-             const std::vector<Verifier>& hashes);
+  void Start(const Key& key, const crypto::Credential& login,
+             const std::vector<crypto::Verifier>& hashes);
 
   io::Environment& environment_;
   Settings& settings_;

@@ -7,9 +7,9 @@ namespace quorate::auth {
 using wire::Purpose;
 
 static_assert(kMaxSecretsPerPrincipal <= wire::kMaxVerifiers);
-static_assert(kDefaultIterations >= wire::kMinIterations);
+static_assert(crypto::kDefaultIterations >= wire::kMinIterations);
 
-std::optional<Credential> LinkPolicy::Own(Purpose purpose) {
+std::optional<crypto::Credential> LinkPolicy::Own(Purpose purpose) {
   if (purpose == Purpose::kLog) return settings_.replica_credential();
   if (purpose == Purpose::kAgent) return settings_.credential();
   return std::nullopt;
@@ -21,8 +21,8 @@ bool LinkPolicy::Checks(Purpose purpose) {
          (purpose == Purpose::kAgent && config.credentials);
 }
 
-std::vector<Verifier> LinkPolicy::Verifiers(Purpose purpose,
-                                            const std::string& principal) {
+std::vector<crypto::Verifier> LinkPolicy::Verifiers(
+    Purpose purpose, const std::string& principal) {
   if (!Checks(purpose)) return {};
   return (purpose == Purpose::kLog ? settings_.replicas()
                                    : settings_.credentials())
@@ -35,8 +35,8 @@ std::vector<Verifier> LinkPolicy::Verifiers(Purpose purpose,
 std::string LinkPolicy::SaltKey() {
   if (salt_key_.empty()) {
     const std::optional<Source>& shared = settings_.config().secrets_key;
-    salt_key_ =
-        HmacSha256(shared ? shared->text : random_.UuidBytes(), "salts");
+    salt_key_ = crypto::HmacSha256(shared ? shared->text : random_.UuidBytes(),
+                                   "salts");
   }
   return salt_key_;
 }
@@ -69,7 +69,7 @@ absl::Status Security::Start() {
 }
 
 std::string Security::Authorization() const {
-  const std::optional<Credential>& credential = settings_.credential();
+  const std::optional<crypto::Credential>& credential = settings_.credential();
   return credential ? LoginAuthorization(*credential) : "";
 }
 

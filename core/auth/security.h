@@ -30,10 +30,10 @@ class LinkPolicy final : public wire::Authenticator {
   LinkPolicy(Settings& settings, io::Random& random)
       : settings_(settings), random_(random) {}
 
-  std::optional<Credential> Own(wire::Purpose purpose) override;
+  std::optional<crypto::Credential> Own(wire::Purpose purpose) override;
   bool Checks(wire::Purpose purpose) override;
-  std::vector<Verifier> Verifiers(wire::Purpose purpose,
-                                  const std::string& principal) override;
+  std::vector<crypto::Verifier> Verifiers(
+      wire::Purpose purpose, const std::string& principal) override;
   std::string SaltKey() override;
   bool Required(wire::Purpose purpose) override;
   io::Random& random() override { return random_; }

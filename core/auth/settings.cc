@@ -84,7 +84,7 @@ void Settings::ExtendAcls(std::function<void(Acls&)> extend) {
 }
 
 absl::Status Settings::SetCredential(absl::string_view text) {
-  const absl::StatusOr<Credential> credential =
+  const absl::StatusOr<crypto::Credential> credential =
       config_.credential_may_be_token ? ParseLogin(text)
       : config_.principal.empty()     ? ParseCredential(text)
                                       : ParseSecret(config_.principal, text);

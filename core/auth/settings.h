@@ -59,8 +59,10 @@ class Settings {
   }
   // Null if there are none.
   const std::shared_ptr<const Acls>& acls() const { return acls_; }
-  const std::optional<Credential>& credential() const { return credential_; }
-  const std::optional<Credential>& replica_credential() const {
+  const std::optional<crypto::Credential>& credential() const {
+    return credential_;
+  }
+  const std::optional<crypto::Credential>& replica_credential() const {
     return replica_credential_;
   }
   CredentialStore& replicas() { return replicas_; }
@@ -93,8 +95,8 @@ class Settings {
   std::shared_ptr<const Acls> acls_;
   std::optional<Acls> acls_of_file_;
   std::function<void(Acls&)> extend_acls_;
-  std::optional<Credential> credential_;
-  std::optional<Credential> replica_credential_;
+  std::optional<crypto::Credential> credential_;
+  std::optional<crypto::Credential> replica_credential_;
   CredentialStore replicas_;
 
   io::Environment* environment_ = nullptr;

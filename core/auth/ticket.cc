@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 
 namespace quorate::auth {
 namespace {
@@ -17,8 +17,8 @@ namespace {
 constexpr absl::string_view kTicketPrefix = "qtt_";
 
 std::string WithSignature(absl::string_view key, absl::string_view claims) {
-  return absl::StrCat(claims, ".",
-                      absl::WebSafeBase64Escape(HmacSha256(key, claims)));
+  return absl::StrCat(
+      claims, ".", absl::WebSafeBase64Escape(crypto::HmacSha256(key, claims)));
 }
 
 }  // namespace
@@ -36,7 +36,8 @@ std::string SignTicket(absl::string_view key, const Ticket& ticket) {
 absl::StatusOr<Ticket> VerifyTicket(absl::string_view key,
                                     absl::string_view text, io::Instant now) {
   const absl::string_view claims = text.substr(0, text.rfind('.'));
-  if (key.empty() || !ConstantTimeEquals(text, WithSignature(key, claims))) {
+  if (key.empty() ||
+      !crypto::ConstantTimeEquals(text, WithSignature(key, claims))) {
     return absl::UnauthenticatedError(
         "The ticket is for another agent, or this one has restarted since; try "
         "again");

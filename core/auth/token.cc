@@ -4,7 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/auth/config.h"
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 #include "core/json/value.h"
 #include "core/json/writer.h"
 
@@ -15,7 +15,7 @@ namespace {
 constexpr absl::string_view kHeader = "eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9.";
 
 std::string Signature(absl::string_view key, absl::string_view text) {
-  return absl::WebSafeBase64Escape(HmacSha256(key, text));
+  return absl::WebSafeBase64Escape(crypto::HmacSha256(key, text));
 }
 
 }  // namespace
@@ -38,7 +38,8 @@ absl::StatusOr<ExecutorClaims> VerifyToken(absl::string_view key,
   const size_t dot = token.rfind('.');
   absl::string_view text = token.substr(0, dot);
   if (key.empty() || dot == token.npos ||
-      !ConstantTimeEquals(token.substr(dot + 1), Signature(key, text))) {
+      !crypto::ConstantTimeEquals(token.substr(dot + 1),
+                                  Signature(key, text))) {
     return absl::UnauthenticatedError("This agent did not sign the token");
   }
   std::string payload;

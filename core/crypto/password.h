@@ -8,7 +8,7 @@
 
 #include "core/crypto/secret.h"
 
-namespace quorate::auth {
+namespace quorate::crypto {
 
 // OWASP recommends this number for PBKDF2-HMAC-SHA-256. DeriveKeys accepts it,
 // although it exceeds kMaxIterations, which bounds files and internal links.
@@ -17,6 +17,6 @@ inline constexpr uint32_t kPasswordIterations = 600000;
 // Like ParseVerifier, but allows up to kPasswordIterations.
 absl::StatusOr<Verifier> ParsePasswordHash(absl::string_view text);
 
-}  // namespace quorate::auth
+}  // namespace quorate::crypto
 
 #endif  // QUORATE_CORE_CRYPTO_PASSWORD_H_

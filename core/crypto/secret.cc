@@ -18,7 +18,7 @@
 #include "absl/strings/strip.h"
 #include "core/crypto/password.h"
 
-namespace quorate::auth {
+namespace quorate::crypto {
 namespace {
 
 constexpr size_t kDigestBytes = SHA256_DIGEST_LENGTH;
@@ -151,4 +151,4 @@ std::optional<Credential> ParseBasicAuthorization(absl::string_view header) {
   return Credential{text.substr(0, colon), text.substr(colon + 1)};
 }
 
-}  // namespace quorate::auth
+}  // namespace quorate::crypto

@@ -3,8 +3,6 @@
 // A hashed secret is a SCRAM-SHA-256 verifier (RFC 5802, RFC 7677). The same
 // verifier checks a password from HTTP Basic authentication and a proof from
 // the challenge-response on internal links.
-//
-// The names are in the namespace `auth`, under which they were released.
 
 #ifndef QUORATE_CORE_CRYPTO_SECRET_H_
 #define QUORATE_CORE_CRYPTO_SECRET_H_
@@ -16,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
-namespace quorate::auth {
+namespace quorate::crypto {
 
 inline constexpr uint32_t kDefaultIterations = 4096;
 // Keys are derived on the event loop, and this many iterations take 30 ms.
@@ -69,6 +67,6 @@ std::string BasicAuthorization(const Credential& credential);
 // Nothing for another scheme or a malformed value.
 std::optional<Credential> ParseBasicAuthorization(absl::string_view header);
 
-}  // namespace quorate::auth
+}  // namespace quorate::crypto
 
 #endif  // QUORATE_CORE_CRYPTO_SECRET_H_

@@ -408,7 +408,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
 
   // A replica's principal may also be the name of a user.
   bool IsFromReplica(const http::Request& request) {
-    const auto credential = auth::ParseBasicAuthorization(
+    const auto credential = crypto::ParseBasicAuthorization(
         request.headers.Get("Authorization").value_or(""));
     return credential &&
            security_.settings().replicas().AcceptsQuickly(*credential);

@@ -147,7 +147,8 @@ std::string BackupAuthorization(const FrameworkHostOptions& options) {
   if (config == nullptr || !config->credentials) return "";
   const auto credentials = auth::ParseCredentials(
       config->replica_credential.value_or(*config->credentials).text);
-  return credentials.ok() ? auth::BasicAuthorization(credentials->front()) : "";
+  return credentials.ok() ? crypto::BasicAuthorization(credentials->front())
+                          : "";
 }
 
 class Fetch final : public Transfer {

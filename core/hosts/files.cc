@@ -78,7 +78,7 @@ absl::Status Enrollment::Check() const {
         absl::StrCat("a signing request or a hash may have at most ",
                      kMaxFieldBytes, " bytes"));
   }
-  return auth::ParseVerifier(verifier).status();
+  return crypto::ParseVerifier(verifier).status();
 }
 
 absl::StatusOr<Identity> Identity::New(const Pki& pki, io::Random& random,
@@ -87,7 +87,7 @@ absl::StatusOr<Identity> Identity::New(const Pki& pki, io::Random& random,
   Identity identity{.private_key = key.private_key,
                     .secret = NewHexSecret(random)};
   identity.enrollment = {std::move(name), std::move(ip), key.signing_request,
-                         auth::VerifierText(auth::MakeVerifier(
+                         crypto::VerifierText(crypto::MakeVerifier(
                              identity.secret, random.UuidBytes())),
                          HexHash(identity.Password())};
   RETURN_IF_ERROR(identity.enrollment.Check());
@@ -101,7 +101,7 @@ void Identity::Read(const client::Field& field) {
 }
 
 std::string Identity::Password() const {
-  return absl::BytesToHexString(auth::HmacSha256(secret, "renewal"));
+  return absl::BytesToHexString(crypto::HmacSha256(secret, "renewal"));
 }
 
 absl::StatusOr<SharedFiles> SharedFiles::From(Files files) {

@@ -47,7 +47,7 @@ struct Enrollment {
   std::string name;
   std::string ip;
   std::string signing_request;
-  std::string verifier;       // For its agent's link; see auth::VerifierText.
+  std::string verifier;       // For its agent's link; see crypto::VerifierText.
   std::string password_hash;  // The HexHash of Identity::Password.
 
   void Read(const client::Field& field);

@@ -59,7 +59,7 @@ std::string JoinTokenId(absl::string_view secret) {
 }
 
 std::string HexHash(absl::string_view text) {
-  return absl::BytesToHexString(auth::Sha256(text));
+  return absl::BytesToHexString(crypto::Sha256(text));
 }
 
 std::string NewHexSecret(io::Random& random) {

@@ -46,7 +46,7 @@ constexpr std::pair<const char*, const char*> kSharedLogins[] = {
 
 std::string DeriveKey(const std::string& secrets, absl::string_view purpose) {
   return absl::BytesToHexString(
-      auth::HmacSha256(secrets.substr(0, kSeedDigits), purpose));
+      crypto::HmacSha256(secrets.substr(0, kSeedDigits), purpose));
 }
 
 // The first key of a list is in use, and the others are only accepted.
@@ -146,9 +146,9 @@ absl::Status PlaceReplicaSecret(const std::string& secret, KeyPhase phase,
 }
 
 std::string OwnLoginEntry(const char* principal, const std::string& password) {
-  const std::string salt = kOwnSaltMark + auth::Sha256(password);
+  const std::string salt = kOwnSaltMark + crypto::Sha256(password);
   return CredentialEntry(principal, "secret_hash",
-                         auth::VerifierText(auth::MakeVerifier(
+                         crypto::VerifierText(crypto::MakeVerifier(
                              password, salt.substr(0, kPasswordSaltBytes))));
 }
 
@@ -168,10 +168,10 @@ absl::Status PlacePassword(const char* principal, const std::string& current,
   std::vector<std::string> added;
   for (const std::string& text : std::exchange(entries, {})) {
     const json::Value entry = json::Parse(text).value();
-    const auto hash = auth::ParseVerifier(entry["secret_hash"].AsString());
+    const auto hash = crypto::ParseVerifier(entry["secret_hash"].AsString());
     if (hash.ok() && hash->salt.starts_with(kOwnSaltMark)) {
       entries.push_back(text);
-    } else if (hash.ok() ? auth::Verifies(*hash, current)
+    } else if (hash.ok() ? crypto::Verifies(*hash, current)
                          : entry["secret"].AsString() == current) {
       entries.push_back(OwnLoginEntry(principal, current));
     } else {

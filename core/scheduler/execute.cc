@@ -11,7 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "core/api/json.h"
 #include "core/api/task_state.h"
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 #include "core/resources/resources.h"
 #include "core/scheduler/execute_request.h"
 #include "core/scheduler/scheduler.h"
@@ -171,7 +171,7 @@ absl::Status Execute::Core::Start() {
   }
   if (!options_.secret.empty()) {
     driver.authorization = [this] {
-      return auth::BasicAuthorization({options_.principal, options_.secret});
+      return crypto::BasicAuthorization({options_.principal, options_.secret});
     };
   }
   driver_ = std::make_unique<Driver>(environment_, std::move(driver), this);

@@ -11,7 +11,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 #include "core/v0/messages.pb.h"
 #include "io/status_macros.h"
 
@@ -183,7 +183,7 @@ absl::Status Authenticator::Verify(const std::string& principal,
     if (expected.empty()) {
       return absl::UnauthenticatedError("OpenSSL does not provide MD5 here");
     }
-    if (auth::ConstantTimeEquals(expected, digest)) return absl::OkStatus();
+    if (crypto::ConstantTimeEquals(expected, digest)) return absl::OkStatus();
   }
   return absl::UnauthenticatedError("the principal or the secret is wrong");
 }

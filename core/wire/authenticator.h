@@ -30,14 +30,14 @@ class Authenticator {
   virtual ~Authenticator() = default;
 
   // Dialing side: the credential to present, if there is one.
-  virtual std::optional<auth::Credential> Own(Purpose purpose) = 0;
+  virtual std::optional<crypto::Credential> Own(Purpose purpose) = 0;
 
   // Accepting side: whether this process has credentials to check such links
   // against. If it has none, it ignores a credential that is offered.
   virtual bool Checks(Purpose purpose) = 0;
   // Accepting side: the principal's secrets; only the first kMaxVerifiers
   // count. Empty if it is unknown or may not open such a link.
-  virtual std::vector<auth::Verifier> Verifiers(
+  virtual std::vector<crypto::Verifier> Verifiers(
       Purpose purpose, const std::string& principal) = 0;
 
   // Both sides: whether to refuse a peer that does not take part in the
@@ -53,7 +53,7 @@ class Authenticator {
   // The salt for a principal that is unknown or has a secret in clear. Without
   // the key, it cannot be told from the random salt of a hashed secret.
   std::string SaltFor(absl::string_view principal) {
-    return auth::HmacSha256(SaltKey(), principal).substr(0, 16);
+    return crypto::HmacSha256(SaltKey(), principal).substr(0, 16);
   }
 };
 

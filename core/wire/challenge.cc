@@ -89,7 +89,7 @@ absl::StatusOr<std::string> Challenge::Answer(absl::string_view offer,
   }
   AuthenticationFrame frame;
   frame.set_nonce(NewNonce());
-  for (const auth::Verifier& verifier : verifiers_) {
+  for (const crypto::Verifier& verifier : verifiers_) {
     AuthenticationFrame::Salt* salt = frame.add_salts();
     salt->set_salt(verifier.salt);
     salt->set_iterations(verifier.iterations);
@@ -123,16 +123,16 @@ absl::StatusOr<std::string> Challenge::OnAnswer(absl::string_view payload) {
   AuthenticationFrame frame;
   for (const AuthenticationFrame::Salt& salt : answer.salts()) {
     if (keys_.size() == kMaxVerifiers || salt.iterations() < kMinIterations ||
-        salt.iterations() > auth::kMaxIterations) {
+        salt.iterations() > crypto::kMaxIterations) {
       return absl::UnauthenticatedError(absl::StrCat(
           "the peer's challenge is out of bounds; it may have ", kMaxVerifiers,
           " secrets for a principal, each hashed with ", kMinIterations, " to ",
-          auth::kMaxIterations, " iterations"));
+          crypto::kMaxIterations, " iterations"));
     }
-    const auth::Keys& keys = keys_.emplace_back(
-        auth::DeriveKeys(credential_->secret, salt.salt(), salt.iterations()));
+    const crypto::Keys& keys = keys_.emplace_back(crypto::DeriveKeys(
+        credential_->secret, salt.salt(), salt.iterations()));
     frame.add_proofs(
-        Xor(auth::HmacSha256(keys.stored_key, transcript_), keys.client_key));
+        Xor(crypto::HmacSha256(keys.stored_key, transcript_), keys.client_key));
   }
   if (keys_.empty()) {
     return absl::UnauthenticatedError("the peer's challenge has no salt");
@@ -146,14 +146,14 @@ absl::StatusOr<std::string> Challenge::OnProofs(absl::string_view payload) {
   size_t index = 0;
   for (const std::string& proof : proven.proofs()) {
     if (index == verifiers_.size() || proof.size() != kKeyBytes) break;
-    const auth::Verifier& verifier = verifiers_[index++];
+    const crypto::Verifier& verifier = verifiers_[index++];
     const std::string client_key =
-        Xor(auth::HmacSha256(verifier.stored_key, transcript_), proof);
-    if (auth::ConstantTimeEquals(auth::Sha256(client_key),
-                                 verifier.stored_key)) {
+        Xor(crypto::HmacSha256(verifier.stored_key, transcript_), proof);
+    if (crypto::ConstantTimeEquals(crypto::Sha256(client_key),
+                                   verifier.stored_key)) {
       Succeed(client_key);
       AuthenticationFrame frame;
-      frame.set_signature(auth::HmacSha256(verifier.server_key, transcript_));
+      frame.set_signature(crypto::HmacSha256(verifier.server_key, transcript_));
       return frame.SerializeAsString();
     }
   }
@@ -166,10 +166,10 @@ absl::StatusOr<std::string> Challenge::OnProofs(absl::string_view payload) {
 
 absl::Status Challenge::OnSignature(absl::string_view payload) {
   const AuthenticationFrame frame = Parse(payload);
-  for (const auth::Keys& keys : keys_) {
-    if (auth::ConstantTimeEquals(
+  for (const crypto::Keys& keys : keys_) {
+    if (crypto::ConstantTimeEquals(
             frame.signature(),
-            auth::HmacSha256(keys.server_key, transcript_))) {
+            crypto::HmacSha256(keys.server_key, transcript_))) {
       Succeed(keys.client_key);
       return absl::OkStatus();
     }
@@ -188,18 +188,18 @@ std::string Challenge::NewNonce() const {
 }
 
 void Challenge::AddToTranscript(absl::string_view payload) {
-  transcript_ = auth::HmacSha256(auth::Sha256(transcript_), payload);
+  transcript_ = crypto::HmacSha256(crypto::Sha256(transcript_), payload);
 }
 
 void Challenge::Succeed(absl::string_view client_key) {
   step_ = Step::kDone;
   principal_ = claimed_principal_;
-  session_key_ = auth::HmacSha256(client_key, transcript_);
+  session_key_ = crypto::HmacSha256(client_key, transcript_);
 }
 
 FrameSigner::FrameSigner(absl::string_view session_key, bool from_dialer)
-    : key_(auth::HmacSha256(session_key, from_dialer ? "dialer" : "acceptor")) {
-}
+    : key_(crypto::HmacSha256(session_key,
+                              from_dialer ? "dialer" : "acceptor")) {}
 
 std::string FrameSigner::Sign(absl::string_view payload) {
   return absl::StrCat(payload, NextTag(payload));
@@ -209,12 +209,12 @@ bool FrameSigner::Verify(absl::string_view* payload) {
   if (payload->size() < kTagBytes) return false;
   const absl::string_view tag = payload->substr(payload->size() - kTagBytes);
   payload->remove_suffix(kTagBytes);
-  return auth::ConstantTimeEquals(tag, NextTag(*payload));
+  return crypto::ConstantTimeEquals(tag, NextTag(*payload));
 }
 
 // The sequence number goes into the key, which saves a copy of the payload.
 std::string FrameSigner::NextTag(absl::string_view payload) {
-  return auth::HmacSha256(absl::StrCat(key_, sequence_++), payload)
+  return crypto::HmacSha256(absl::StrCat(key_, sequence_++), payload)
       .substr(0, kTagBytes);
 }
 

@@ -68,10 +68,10 @@ class Challenge {
   Authenticator* const authenticator_;
   const Purpose purpose_;
   Step step_ = Step::kAwaitAnswer;
-  std::string transcript_;                      // A hash chain.
-  std::optional<auth::Credential> credential_;  // Only the dialer has one.
-  std::vector<auth::Keys> keys_;                // Only the dialer has these.
-  std::vector<auth::Verifier> verifiers_;       // Only the acceptor has these.
+  std::string transcript_;                        // A hash chain.
+  std::optional<crypto::Credential> credential_;  // Only the dialer has one.
+  std::vector<crypto::Keys> keys_;                // Only the dialer has these.
+  std::vector<crypto::Verifier> verifiers_;  // Only the acceptor has these.
   std::string claimed_principal_;
   std::string principal_;
   std::string session_key_;

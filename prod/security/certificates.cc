@@ -225,7 +225,7 @@ absl::StatusOr<std::string> AgreeOnKey(const std::string& private_key,
                       &size) <= 0) {
     return Failure("use a host's key");
   }
-  return auth::HmacSha256(secret, "envelope");
+  return crypto::HmacSha256(secret, "envelope");
 }
 
 // Each envelope has a key of its own, so all may have the same nonce.
@@ -383,7 +383,7 @@ absl::StatusOr<AccountKey> MakeAccountKey() {
       R"(","y":")",
       absl::WebSafeBase64Escape(point.substr(1 + kCoordinateBytes)), R"("})");
   return AccountKey{TextOf(text.get()),
-                    absl::WebSafeBase64Escape(auth::Sha256(web_key))};
+                    absl::WebSafeBase64Escape(crypto::Sha256(web_key))};
 }
 
 absl::Status CheckServerPem(const std::string& pem, const std::string& name) {

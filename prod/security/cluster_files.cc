@@ -5,7 +5,7 @@
 #include "absl/strings/str_join.h"
 #include "core/auth/cipher.h"
 #include "core/auth/cluster_acls.h"
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 #include "core/hosts/settings.h"
 #include "core/json/writer.h"
 #include "io/status_macros.h"
@@ -91,9 +91,9 @@ std::vector<std::string> OwnFlags(absl::string_view program,
 
 std::string HashedEntry(const std::string& principal,
                         const std::string& secret) {
-  return Entry(
-      principal, "secret_hash",
-      auth::VerifierText(auth::MakeVerifier(secret, RandomBytes(kSaltBytes))));
+  return Entry(principal, "secret_hash",
+               crypto::VerifierText(
+                   crypto::MakeVerifier(secret, RandomBytes(kSaltBytes))));
 }
 
 ClusterFiles MakeSharedFiles(const Identity& authority) {

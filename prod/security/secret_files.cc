@@ -34,9 +34,9 @@ namespace {
 constexpr size_t kSecretBytes = 24;
 constexpr size_t kMinKeyBytes = 16;
 
-absl::StatusOr<std::optional<auth::Credential>> ReadClientFile(
+absl::StatusOr<std::optional<crypto::Credential>> ReadClientFile(
     const std::optional<std::string>& flag,
-    absl::StatusOr<auth::Credential> (*parse)(absl::string_view)) {
+    absl::StatusOr<crypto::Credential> (*parse)(absl::string_view)) {
   const char* variable = std::getenv("MESOS_CREDENTIAL");
   const std::string given = flag.value_or(variable ? variable : "");
   if (given.empty()) return std::nullopt;
@@ -44,7 +44,7 @@ absl::StatusOr<std::optional<auth::Credential>> ReadClientFile(
   if (!absl::StartsWith(given, "{")) {
     text = ReadSecretFile(std::string(absl::StripPrefix(given, "file://")));
   }
-  absl::StatusOr<auth::Credential> credential =
+  absl::StatusOr<crypto::Credential> credential =
       text.ok() ? parse(*text) : text.status();
   if (credential.ok()) return *std::move(credential);
   return absl::InvalidArgumentError(
@@ -130,7 +130,7 @@ absl::StatusOr<std::string> ReadOrCreateKey(const std::string& path) {
   return ReadKey(path);
 }
 
-absl::StatusOr<std::optional<auth::Credential>> ClientCredential(
+absl::StatusOr<std::optional<crypto::Credential>> ClientCredential(
     const std::optional<std::string>& flag) {
   return ReadClientFile(flag, auth::ParseCredential);
 }

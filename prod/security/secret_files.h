@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 
 namespace quorate::prod {
 
@@ -38,7 +38,7 @@ absl::StatusOr<std::string> ReadOrCreateKey(const std::string& path);
 
 // The credential of a command-line client: from the file `flag`, or else from
 // the file that MESOS_CREDENTIAL names. Nothing if neither is set.
-absl::StatusOr<std::optional<auth::Credential>> ClientCredential(
+absl::StatusOr<std::optional<crypto::Credential>> ClientCredential(
     const std::optional<std::string>& flag);
 // The client's credential as the value of an Authorization header, or an empty
 // string. The file may hold a token, and MESOS_TOKEN takes precedence over

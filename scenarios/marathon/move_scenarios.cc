@@ -10,13 +10,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/auth/config.h"
-#include "core/auth/secret.h"
 #include "core/cli/drain/drain_client.h"
 #include "core/cli/drain/rebalance.h"
 #include "core/cli/drain/service_mover.h"
 #include "core/client/cluster.h"
 #include "core/client/framework_client.h"
 #include "core/client/maintenance.h"
+#include "core/crypto/secret.h"
 #include "core/master/host_operations/operation_store.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
@@ -536,7 +536,7 @@ SCENARIO(StoredDrain, MarathonAppliesItsOwnRights) {
         std::pair("admin", HostOperation::SUCCEEDED)}) {
     EXPECT_NOW(DrainStateOf(c, agent.id()) == "ACTIVE" &&
                c.Starts("/web").size() == 1);
-    c.client.set_authorization(auth::BasicAuthorization({user, "pw"}));
+    c.client.set_authorization(crypto::BasicAuthorization({user, "pw"}));
     RequestDrain(world, c, agent);
     EXPECT_NOW(AwaitDrainEnd(world, c).state() == state);
   }

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/auth/config.h"
-#include "core/auth/secret.h"
 #include "core/chronos/chronos.h"
+#include "core/crypto/secret.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
 
@@ -46,7 +46,7 @@ class MixedCluster : public MarathonCluster {
   http::Response AskChronos(const std::string& target,
                             const std::string& body = "",
                             const std::string& user = "admin") {
-    client.set_authorization(auth::BasicAuthorization({user, "pw"}));
+    client.set_authorization(crypto::BasicAuthorization({user, "pw"}));
     http::Response response = client.Call(
         chronos.AwaitLeader().address(), body.empty() ? "GET" : "POST",
         "/v1/scheduler" + target, absl::StrReplaceAll(body, {{"'", "\""}}));

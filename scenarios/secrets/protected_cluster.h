@@ -19,7 +19,7 @@
 #include "absl/strings/str_replace.h"
 #include "core/auth/access_token.h"
 #include "core/auth/config.h"
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 #include "core/json/value.h"
 #include "core/marathon/marathon.h"
 #include "scenarios/scenario.h"
@@ -52,7 +52,7 @@ inline auth::Config Protected() {
 }
 
 inline std::string PasswordOf(const std::string& user) {
-  return auth::BasicAuthorization({user, "pw"});
+  return crypto::BasicAuthorization({user, "pw"});
 }
 
 inline std::string BearerOf(const json::Value& token) {

@@ -46,7 +46,7 @@ absl::Status OpenTunnel(JoinedHost& client, JoinedHost& master,
         process.clock(), process.network(),
         http::TunnelNetwork::Options{
             {{master.ip(), hosts::kMasterPort}}, [password] {
-              return auth::BasicAuthorization({"guest", password});
+              return crypto::BasicAuthorization({"guest", password});
             }});
     return sim::MakeWith<std::unique_ptr<io::Connector>>(
         tunnels, tunnels->Connect(

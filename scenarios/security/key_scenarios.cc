@@ -83,7 +83,7 @@ std::string AnswerToMarathon(JoinedHost& host, const JoinedHost& master) {
   http::Request request = hosts::JsonPost("/api/v1/scheduler", {});
   const std::string secret = HostFile(host, "marathon/secret");
   request.headers.Set("Authorization",
-                      auth::BasicAuthorization(
+                      crypto::BasicAuthorization(
                           {"marathon", secret.substr(0, secret.find('\n'))}));
   return SendFrom(host, master, request).status().ToString();
 }

@@ -9,7 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/auth/config.h"
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 #include "io/isolation.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
@@ -99,7 +99,7 @@ class SecuredCluster {
   sim::ClusterOptions Options(sim::World& world) {
     sim::ClusterOptions options = AnyElection(world);
     options.framework.authorization = [this] {
-      return auth::BasicAuthorization(framework_);
+      return crypto::BasicAuthorization(framework_);
     };
     return options;
   }
@@ -134,7 +134,7 @@ class SecuredCluster {
 
   auth::Config master_;
   auth::Config agent_;
-  auth::Credential framework_ = {"framework", "f1"};
+  crypto::Credential framework_ = {"framework", "f1"};
   int edits_ = 0;
   sim::Cluster cluster_;
 };

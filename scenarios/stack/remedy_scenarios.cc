@@ -321,7 +321,7 @@ void FollowAdviceOnTeams(AdvisedUser& u) {
   const auto as_dana = [&](const std::string& line, bool succeeds,
                            const std::string& text) {
     u.stack.mesos.login =
-        auth::BasicAuthorization({"dana", last.substr(0, last.find('\n'))});
+        crypto::BasicAuthorization({"dana", last.substr(0, last.find('\n'))});
     std::string output = succeeds ? u.Does(line, text) : u.Fails(line, text);
     u.stack.mesos.login = sim::stack::LoginOf("admin");
     return output;

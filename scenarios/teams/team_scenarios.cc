@@ -10,8 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/auth/config.h"
-#include "core/auth/secret.h"
 #include "core/chronos/chronos.h"
+#include "core/crypto/secret.h"
 #include "core/json/value.h"
 #include "core/marathon/marathon.h"
 #include "scenarios/scenario.h"
@@ -155,7 +155,7 @@ class TeamCluster {
   }
 
   void LogIn(const std::string& user) {
-    client_.set_authorization(auth::BasicAuthorization({user, "pw"}));
+    client_.set_authorization(crypto::BasicAuthorization({user, "pw"}));
   }
 
   void Edit(sim::Host& host, const std::string& text) {

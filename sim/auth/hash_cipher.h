@@ -9,7 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/auth/cipher.h"
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 
 namespace quorate::sim {
 
@@ -29,14 +29,14 @@ class HashCipher final : public auth::Cipher {
 
  private:
   static std::string Mask(const Parameters& with, absl::string_view bytes) {
-    const std::string pad = auth::HmacSha256(with.key, with.nonce);
+    const std::string pad = crypto::HmacSha256(with.key, with.nonce);
     std::string masked(bytes);
     for (size_t i = 0; i < masked.size(); ++i) masked[i] ^= pad[i % pad.size()];
     return masked;
   }
   static std::string Tag(const Parameters& with, absl::string_view clear) {
-    return auth::HmacSha256(with.key,
-                            absl::StrCat(with.nonce, with.associated, clear))
+    return crypto::HmacSha256(with.key,
+                              absl::StrCat(with.nonce, with.associated, clear))
         .substr(0, kTagBytes);
   }
 };

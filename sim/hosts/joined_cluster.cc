@@ -160,7 +160,7 @@ http::Response JoinedCluster::Ask(http::Request request,
   const absl::Status status = console_.Run([&](Process& process,
                                                const JoinedHost::Done& done) {
     client::Channel::Options options{
-        .authorization = auth::BasicAuthorization({principal, "password"}),
+        .authorization = crypto::BasicAuthorization({principal, "password"}),
         .follows_redirects = true};
     for (JoinedHost* master : Masters())
       options.origins.push_back({true, master->ip(), hosts::kMasterPort});

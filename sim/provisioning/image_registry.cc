@@ -64,7 +64,7 @@ class ImageRegistry final : public master::RegistryProgram {
 
  private:
   static std::string DigestOf(const std::string& bytes) {
-    return "sha256:" + absl::BytesToHexString(auth::Sha256(bytes));
+    return "sha256:" + absl::BytesToHexString(crypto::Sha256(bytes));
   }
   static http::Response List(const char* key, const auto& map) {
     return http::Response::Json(absl::StrCat(

@@ -138,7 +138,7 @@ class Images final : public io::Images, private Backend {
     if (image.behavior.error.ok() && !absl::StrContains(name, '@')) {
       remote_.images[absl::StrCat(
           name.substr(0, name.rfind(':')), "@sha256:",
-          absl::BytesToHexString(auth::Sha256(ManifestOf(image))))] = image;
+          absl::BytesToHexString(crypto::Sha256(ManifestOf(image))))] = image;
     }
     Remote::Behavior behavior = {.error = image.behavior.error};
     if (image.stalls) behavior.delay = image.behavior.delay;

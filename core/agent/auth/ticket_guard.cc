@@ -16,7 +16,7 @@ void TicketGuard::Describe(wire::SubscribeToTokens& subscription) {
   std::erase_if(former_keys_,
                 [now](const auto& key) { return key.second <= now; });
   if (!key_.empty()) former_keys_[key_] = now + auth::kTicketLifetime;
-  key_ = auth::HmacSha256(seed_, key_);
+  key_ = crypto::HmacSha256(seed_, key_);
   subscription.set_ticket_key(key_);
   subscription.set_now_ns(now.time_since_epoch().count());
 }

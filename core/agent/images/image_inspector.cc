@@ -124,7 +124,7 @@ void ImageInspector::OnManifest(Lookup& lookup, const std::string& text) {
     return Finish(lookup, ImageFacts::UNSUPPORTED,
                   "its manifest has Docker's schema 1");
   ImageFacts& facts = lookup.facts;
-  facts.set_digest("sha256:" + absl::BytesToHexString(auth::Sha256(text)));
+  facts.set_digest("sha256:" + absl::BytesToHexString(crypto::Sha256(text)));
   for (const json::Value& entry : (*manifest)["manifests"].items()) {
     const std::string platform = absl::StrCat(
         entry["platform"]["os"].AsString("linux"), "/",

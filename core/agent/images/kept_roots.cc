@@ -20,7 +20,7 @@ constexpr io::Duration kRootRetention = std::chrono::hours(7 * 24);
 constexpr uint64_t kAmpleFreeBytes = uint64_t{2} << 30;
 
 std::string IdentityPart(const std::string& first, const std::string& second) {
-  return absl::BytesToHexString(auth::Sha256(auth::Sha256(first) + second));
+  return absl::BytesToHexString(crypto::Sha256(crypto::Sha256(first) + second));
 }
 
 }  // namespace

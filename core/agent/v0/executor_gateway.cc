@@ -4,9 +4,9 @@
 #include <optional>
 #include <utility>
 
-#include "core/auth/secret.h"
 #include "core/auth/token.h"
 #include "core/base/mutation.h"
+#include "core/crypto/secret.h"
 #include "core/v0/agent_id.h"
 #include "core/v0/messages.pb.h"
 
@@ -91,8 +91,8 @@ absl::Status ExecutorGateway::Dispatch(const Message& message,
   if (executor == nullptr) {
     return absl::NotFoundError("the agent does not run that executor");
   }
-  if (security_.executors &&
-      !auth::ConstantTimeEquals(message.receiver, AgentIdOf(*executor->run))) {
+  if (security_.executors && !crypto::ConstantTimeEquals(
+                                 message.receiver, AgentIdOf(*executor->run))) {
     return absl::UnauthenticatedError(kLacksToken);
   }
   const auto session = sessions_.find(executor->run->container_id);

@@ -171,7 +171,7 @@ absl::StatusOr<std::string> UploadImage(Session& session,
                                         const std::string& fingerprint) {
   std::string name = absl::StrCat(
       repository,
-      "@sha256:", absl::BytesToHexString(auth::Sha256(image.manifest)));
+      "@sha256:", absl::BytesToHexString(crypto::Sha256(image.manifest)));
   const auto built = wire::BuiltImage::FromName(name);
   if (!built)
     return absl::InvalidArgumentError("the project's name is too long");

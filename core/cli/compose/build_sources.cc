@@ -108,7 +108,7 @@ class SourceHash {
   explicit SourceHash(BuildSources& sources) : sources_(sources) {}
 
   void Add(absl::string_view text) {
-    hash_ = auth::Sha256(absl::StrCat(hash_, text));
+    hash_ = crypto::Sha256(absl::StrCat(hash_, text));
   }
   std::string Text() const {
     return absl::BytesToHexString(hash_.substr(0, 20));

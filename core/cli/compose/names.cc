@@ -64,8 +64,9 @@ std::string UniqueSegment(const std::string& name) {
   constexpr size_t kMaxBytes = 50;
   const std::string id = IdSegment(name).substr(0, kMaxBytes);
   if (!id.empty() && id == absl::StrReplaceAll(name, {{"_", "-"}})) return name;
-  return absl::StrCat(id, id.empty() ? "" : "-",
-                      absl::BytesToHexString(auth::Sha256(name).substr(0, 4)));
+  return absl::StrCat(
+      id, id.empty() ? "" : "-",
+      absl::BytesToHexString(crypto::Sha256(name).substr(0, 4)));
 }
 
 std::string ClusterPath(const std::string& project, const std::string& name) {

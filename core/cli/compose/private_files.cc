@@ -79,7 +79,7 @@ std::string StoreSecret(const Context& context, const Field& origin,
       names.contains(stem + value)
           ? names.at(stem + value)
           : stem + absl::BytesToHexString(
-                       auth::DeriveKeys(value, stem, /*iterations=*/65536)
+                       crypto::DeriveKeys(value, stem, /*iterations=*/65536)
                            .stored_key.substr(0, 4));
   return secrets.emplace(name, value).first->first;
 }

@@ -146,7 +146,7 @@ void Peers::CloseRevokedLinks(wire::Authenticator& authenticator,
   const auto own = authenticator.Own(wire::Purpose::kLog);
   if (!own) return;
   const std::set<std::string> earlier = std::exchange(secrets_, {});
-  for (const auth::Verifier& verifier :
+  for (const crypto::Verifier& verifier :
        authenticator.Verifiers(wire::Purpose::kLog, own->principal)) {
     secrets_.insert(verifier.stored_key);
   }

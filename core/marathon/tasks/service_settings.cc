@@ -26,7 +26,7 @@ std::string ContainerDigestOf(const RunSpec& spec, Version created_at) {
   container.version = service.upgrade.restart_starts_first
                           ? spec.last_config_change_at
                           : created_at;
-  return auth::Sha256(EncodeSpec(container));
+  return crypto::Sha256(EncodeSpec(container));
 }
 
 // A database is unhealthy while it initializes or recovers, and a member of a

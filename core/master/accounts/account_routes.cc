@@ -108,14 +108,15 @@ struct AccountRoutes::PasswordWork {
     is_authorized = !current || logins.AcceptsSlowly(*current);
     if (!is_authorized || text.empty()) return;
     // Nobody can guess a generated one, so more iterations would add nothing.
-    password.emplace().add_hashes(auth::VerifierText(auth::MakeVerifier(
-        text, salt,
-        is_generated ? auth::kDefaultIterations : auth::kPasswordIterations)));
+    password.emplace().add_hashes(crypto::VerifierText(
+        crypto::MakeVerifier(text, salt,
+                             is_generated ? crypto::kDefaultIterations
+                                          : crypto::kPasswordIterations)));
     if (is_generated) password->set_generated(true);
   }
 
   // The caller must know this password, which is checked against `logins`.
-  std::optional<auth::Credential> current;
+  std::optional<crypto::Credential> current;
   auth::CredentialStore logins;
   std::string replaced;  // The StoredPassword before the work.
   std::string text;      // The new password, or empty.

@@ -60,14 +60,15 @@ void RegistryAccounts::AddRoot(rights::Accounts& accounts) {
     return root_login_.Write("");
   }
   const auto derive = [](const std::string& secret) {
-    return absl::BytesToHexString(auth::HmacSha256(secret, kRootPrincipal));
+    return absl::BytesToHexString(crypto::HmacSha256(secret, kRootPrincipal));
   };
   rights::StoredUser& root =
       rights::FindOrAddNamed(*accounts.mutable_users(), kRootPrincipal);
   root.set_right("administer");
   for (const std::string& secret : replica_secrets_) {
-    root.mutable_password()->add_hashes(auth::VerifierText(auth::MakeVerifier(
-        derive(secret), auth::Sha256(kRootPrincipal).substr(0, 16))));
+    root.mutable_password()->add_hashes(
+        crypto::VerifierText(crypto::MakeVerifier(
+            derive(secret), crypto::Sha256(kRootPrincipal).substr(0, 16))));
   }
   root_login_.Write(absl::StrCat(R"({"principal": ")", kRootPrincipal,
                                  R"(", "secret": ")",

@@ -144,7 +144,7 @@ std::string Followers::IssueToken(const std::string& project,
   const io::WallTime now = context_.clock().WallNow();
   std::vector<registry::Operation> operations(1);
   registry::Registry::Token token;
-  token.set_hash(auth::Sha256(text));
+  token.set_hash(crypto::Sha256(text));
   token.set_id(auth::TokenIdOf(token.hash()));
   token.set_principal(principal);
   token.set_creator(principal);

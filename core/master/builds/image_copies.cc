@@ -50,7 +50,7 @@ http::Request ImageCopies::PeerRead(const std::string& target) const {
   http::Request request = {.target = target,
                            .headers = {{kOwnImagesHeader, "true"}}};
   if (const auto& login = context_.security->settings().replica_credential())
-    request.headers.Set("Authorization", auth::BasicAuthorization(*login));
+    request.headers.Set("Authorization", crypto::BasicAuthorization(*login));
   return request;
 }
 

@@ -23,8 +23,8 @@ namespace {
 
 constexpr io::Duration kImageReadTimeout = std::chrono::seconds(20);
 
-std::optional<auth::Credential> BasicLoginOf(const http::Request& request) {
-  return auth::ParseBasicAuthorization(
+std::optional<crypto::Credential> BasicLoginOf(const http::Request& request) {
+  return crypto::ParseBasicAuthorization(
       request.headers.Get("Authorization").value_or(""));
 }
 
@@ -126,7 +126,7 @@ auth::Refusal ImageRoutes::AuthorizeRead(http::Request& request,
                                          const std::string& project) const {
   const auto login = BasicLoginOf(request);
   if (IsFromMaster(request) ||
-      (login && auth::ConstantTimeEquals(
+      (login && crypto::ConstantTimeEquals(
                     login->secret, BuiltImagePassword(context_, project))))
     return std::nullopt;
   if (auto refusal = context_.security->guard().Authenticate(

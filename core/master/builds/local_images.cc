@@ -69,7 +69,7 @@ LocalImages::LocalImages(io::Environment& environment, RegistryProgram& program,
 std::string LocalImages::KeyOf(const std::string& project,
                                const std::string& manifest) {
   return absl::StrCat(
-      project, "@sha256:", absl::BytesToHexString(auth::Sha256(manifest)));
+      project, "@sha256:", absl::BytesToHexString(crypto::Sha256(manifest)));
 }
 
 bool LocalImages::Want(const std::string& key) {

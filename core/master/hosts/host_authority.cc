@@ -97,7 +97,7 @@ auth::Refusal HostAuthority::RefuseFormerMaster(
       request.headers.Has("Mesos-Stream-Id")) {
     return std::nullopt;
   }
-  const auto login = auth::ParseBasicAuthorization(
+  const auto login = crypto::ParseBasicAuthorization(
       request.headers.Get("Authorization").value_or(""));
   if (!login ||
       (login->principal != "marathon" && login->principal != "chronos"))
@@ -120,14 +120,14 @@ auth::Refusal HostAuthority::RefuseFormerMaster(
 
 // A removed host still gets a link, on which its agent is told to end its
 // tasks. AuthorizeAgent keeps it from registering.
-std::vector<auth::Verifier> HostAuthority::Verifiers(
+std::vector<crypto::Verifier> HostAuthority::Verifiers(
     wire::Purpose purpose, const std::string& principal) {
   const HostRecord* host = HostOfPrincipal(registrar_.state(), principal);
   if (purpose != wire::Purpose::kAgent || host == nullptr) {
     return links_.Verifiers(purpose, principal);
   }
   // The verifier was checked before it was recorded.
-  return {auth::ParseVerifier(host->verifier()).value()};
+  return {crypto::ParseVerifier(host->verifier()).value()};
 }
 
 }  // namespace quorate::master

@@ -47,9 +47,9 @@ class HostAuthority final : public wire::Authenticator {
   auth::Refusal RefuseFormerMaster(const http::Request& request) const;
 
   // As Security::links(), which does not know the hosts' principals.
-  std::vector<auth::Verifier> Verifiers(wire::Purpose purpose,
-                                        const std::string& principal) override;
-  std::optional<auth::Credential> Own(wire::Purpose purpose) override {
+  std::vector<crypto::Verifier> Verifiers(
+      wire::Purpose purpose, const std::string& principal) override;
+  std::optional<crypto::Credential> Own(wire::Purpose purpose) override {
     return links_.Own(purpose);
   }
   bool Checks(wire::Purpose purpose) override { return links_.Checks(purpose); }

@@ -189,7 +189,7 @@ void HostRoutes::CreateToken(const Request& request, Responder responder) {
   // depends on the time, so that no request brings a revoked token back.
   const auto derive = [&](const Token& token) {
     return hosts::HexHash(
-               auth::HmacSha256(
+               crypto::HmacSha256(
                    authority.key,
                    absl::StrCat("join token ", token.created().nanoseconds(),
                                 " ", key)))

@@ -66,7 +66,7 @@ std::vector<std::string> RecoveryNotice::Signatures(
   std::vector<std::string> signatures;
   for (const std::string& key : *keys) {
     signatures.push_back(absl::BytesToHexString(
-        auth::HmacSha256(key, "recovered at " + generations)));
+        crypto::HmacSha256(key, "recovered at " + generations)));
   }
   return signatures;
 }
@@ -99,7 +99,7 @@ http::Response RecoveryNotice::Receive(const http::Request& request) {
   // A removed master knows the former keys, so only the one in use counts.
   const std::vector<std::string> valid = Signatures(words.front());
   if (valid.empty() || std::ranges::none_of(words, [&](const auto& word) {
-        return auth::ConstantTimeEquals(word, valid.front());
+        return crypto::ConstantTimeEquals(word, valid.front());
       })) {
     return http::Response::Text(
         403, "No master of this cluster has signed this notice of a recovery");

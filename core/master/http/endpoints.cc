@@ -5,7 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/auth/access_token.h"
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 #include "core/master/auth/protected_changes.h"
 #include "core/master/http/confirmed_read.h"
 #include "core/master/http/framework_metrics.h"
@@ -32,7 +32,7 @@ std::string NearEndOfToken(Context& context, const Request& request) {
   const std::optional<std::string> text = auth::AccessTokenOf(request);
   if (!text) return "";
   const auto& tokens = context.registry->state().tokens();
-  const auto found = tokens.find(auth::TokenIdOf(auth::Sha256(*text)));
+  const auto found = tokens.find(auth::TokenIdOf(crypto::Sha256(*text)));
   if (found == tokens.end()) return "";
   const registry::Registry::Token& token = found->second;
   if (token.principal().starts_with(wire::kFollowerPrefix)) return "";

@@ -187,8 +187,8 @@ SchedulerApi::Registration* SchedulerApi::RegistrationOf(
   const wire::SubscribeAttempt first =
       AttemptIn(request, wire::kFirstAttemptHeader).value_or(*attempt);
   const std::string key = absl::BytesToHexString(
-      auth::Sha256(absl::StrCat(first.ToString(), " ", info.name().size(), " ",
-                                info.name(), info.principal())));
+      crypto::Sha256(absl::StrCat(first.ToString(), " ", info.name().size(),
+                                  " ", info.name(), info.principal())));
   if (!registrations_.contains(key))
     registrations_[key] = {key, frameworks_.StoredId(key), *attempt};
   return &registrations_[key];

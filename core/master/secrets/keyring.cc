@@ -10,7 +10,6 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/auth/key_file.h"
-#include "core/auth/secret.h"
 #include "core/crypto/secret.h"
 #include "core/master/secrets/deleted.h"
 #include "io/status_macros.h"
@@ -41,7 +40,7 @@ absl::Status Keyring::Load(absl::string_view text) {
   ASSIGN_OR_RETURN(const auto keys, auth::ParseKeyFile(text));
   keys_.clear();
   for (const std::string& key : keys) {
-    const std::string digest = auth::HmacSha256(key, "key id");
+    const std::string digest = crypto::HmacSha256(key, "key id");
     keys_.push_back(
         {absl::BytesToHexString(digest.substr(0, kKeyIdBytes)), key});
   }
@@ -80,7 +79,8 @@ absl::Status Keyring::Seal(absl::string_view value, io::Random& random,
 
 absl::StatusOr<std::string> Keyring::Hash(absl::string_view text) const {
   if (empty()) return NoKey();
-  return auth::HmacSha256(auth::HmacSha256(keys_.front().bytes, "names"), text);
+  return crypto::HmacSha256(crypto::HmacSha256(keys_.front().bytes, "names"),
+                            text);
 }
 
 absl::StatusOr<std::string> Keyring::Open(const Secret& secret) const {

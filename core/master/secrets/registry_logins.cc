@@ -143,10 +143,10 @@ absl::StatusOr<json::Value> OpenRegistryLogin(const Keyring& keyring,
 std::string BuiltImagePassword(const Context& context,
                                const std::string& project) {
   const std::string key =
-      auth::Sha256(context.security->links()->SaltKey() + "built images");
+      crypto::Sha256(context.security->links()->SaltKey() + "built images");
   return absl::StrCat(context.url_scheme, "://",
                       context.options.advertise.ToString(), " ",
-                      absl::BytesToHexString(auth::HmacSha256(key, project)));
+                      absl::BytesToHexString(crypto::HmacSha256(key, project)));
 }
 
 void AttachRegistryLogins(const Context& context, const AgentPeer& agent,

@@ -91,7 +91,7 @@ void TicketIssuer::SendLocalToken(const std::string& agent_id,
   *message.mutable_token_update()->mutable_term() = context_.term;
   wire::TokenUpdate::Token& added =
       *message.mutable_token_update()->add_added();
-  added.set_hash(auth::Sha256(text));
+  added.set_hash(crypto::Sha256(text));
   added.set_principal(principal);
   *added.mutable_expires() =
       MakeTime(context_.clock().WallNow() + auth::kTicketLifetime);

@@ -175,7 +175,7 @@ absl::StatusOr<Registry::Token> TokenRoutes::Requested(
                          std::chrono::seconds(kDefaultLifetime).count())));
   if (const auto used = auth::AccessTokenOf(request)) {
     const auto& tokens = context_.registry->state().tokens();
-    const auto parent = tokens.find(auth::TokenIdOf(auth::Sha256(*used)));
+    const auto parent = tokens.find(auth::TokenIdOf(crypto::Sha256(*used)));
     if (parent == tokens.end()) {
       return absl::NotFoundError("The token of this request has been revoked");
     }
@@ -239,7 +239,7 @@ void TokenRoutes::Create(const Request& request, Responder responder) {
   absl::StatusOr<Token> token = Requested(request);
   if (!token.ok()) return responder.Send(ErrorResponse(token.status()));
   const std::string text = auth::NewAccessToken(context_.environment.random());
-  token->set_hash(auth::Sha256(text));
+  token->set_hash(crypto::Sha256(text));
   token->set_id(auth::TokenIdOf(token->hash()));
   if (auto refusal = context_.security->guard().Authorize(
           request, TokenIntent(request, "CREATE_TOKEN", *token), responder)) {
@@ -297,7 +297,7 @@ void TokenRoutes::LogOut(const Request& request, Responder responder) {
         Response::Text(400, "Send the token of the session, not a password"));
   }
   Request revocation = request;
-  revocation.path = "/tokens/" + auth::TokenIdOf(auth::Sha256(*token));
+  revocation.path = "/tokens/" + auth::TokenIdOf(crypto::Sha256(*token));
   Revoke(revocation, std::move(responder));
 }
 

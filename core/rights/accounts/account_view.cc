@@ -89,7 +89,7 @@ void AccountView::Start(const std::string& work_dir) {
   const std::string copy = copy_.Open(work_dir + "/accounts");
   if (copy.size() < kChecksumBytes) return;
   const std::string bytes = copy.substr(kChecksumBytes);
-  if (copy.starts_with(auth::Sha256(bytes))) return Set(bytes);
+  if (copy.starts_with(crypto::Sha256(bytes))) return Set(bytes);
   LOG(ERROR) << work_dir << "/accounts is damaged, so only the files of "
              << "credentials and rights apply until a master leads";
 }
@@ -102,7 +102,7 @@ void AccountView::Set(const std::string& bytes) {
     return;
   }
   stored_ = std::move(accounts);
-  copy_.Write(auth::Sha256(bytes) + bytes);
+  copy_.Write(crypto::Sha256(bytes) + bytes);
   const absl::Status applied = ApplyRights();
   LOG_IF(ERROR, !applied.ok())
       << "cannot apply the stored rights: " << applied.message();
@@ -157,10 +157,10 @@ void AccountView::AddUsers(auth::CredentialStore& store) const {
                                  !administrators.contains(name))) {
       continue;
     }
-    std::vector<auth::Verifier> verifiers;
+    std::vector<crypto::Verifier> verifiers;
     for (const std::string& hash : user.password().hashes()) {
-      const absl::StatusOr<auth::Verifier> verifier =
-          auth::ParsePasswordHash(hash);
+      const absl::StatusOr<crypto::Verifier> verifier =
+          crypto::ParsePasswordHash(hash);
       LOG_IF(ERROR, !verifier.ok()) << "cannot use the password of " << name;
       if (verifier.ok()) verifiers.push_back(*verifier);
     }

@@ -119,7 +119,7 @@ absl::StatusOr<Archive> DecodeArchive(absl::string_view text) {
 }
 
 std::string DigestOfArchive(absl::string_view text) {
-  return "sha256:" + absl::BytesToHexString(auth::Sha256(text));
+  return "sha256:" + absl::BytesToHexString(crypto::Sha256(text));
 }
 
 bool IsArchiveDigest(absl::string_view text) {

@@ -129,7 +129,7 @@ class LoginCommand {
   void Run() {
     const std::string authority = ReadAuthority();
     const std::string file = print_ ? "" : StoreAuthority(authority);
-    authorization_ = auth::BasicAuthorization(
+    authorization_ = crypto::BasicAuthorization(
         session_.Check(auth::ParseSecret(user_, ReadHiddenLine())));
     Environment plain(&session_.loop(), {.tls = TlsOptions()});
     // Only `mesos init` publishes a hash, and keeps that name from agents.

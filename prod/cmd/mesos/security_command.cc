@@ -264,7 +264,7 @@ ClusterFiles HostFiles(const Identity& authority,
 }
 
 [[noreturn]] void Hash(const std::string& principal) {
-  const auth::Credential credential =
+  const crypto::Credential credential =
       ValueOrFail(auth::ParseSecret(principal, ReadHiddenLine()));
   Finish(HashedEntry(credential.principal, credential.secret) + "\n");
 }

@@ -8,9 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/auth/access_token.h"
-#include "core/auth/secret.h"
 #include "core/cli/table.h"
 #include "core/client/credentials.h"
+#include "core/crypto/secret.h"
 #include "core/json/writer.h"
 #include "prod/cmd/mesos/security_command.h"
 
@@ -91,8 +91,9 @@ void ListTokens(Session& session) {
 void RevokeToken(Session& session, const std::string& given) {
   // A token that has leaked is often all that one has. It must not appear in a
   // URL, which is logged.
-  const std::string id =
-      auth::IsAccessToken(given) ? auth::TokenIdOf(auth::Sha256(given)) : given;
+  const std::string id = auth::IsAccessToken(given)
+                             ? auth::TokenIdOf(crypto::Sha256(given))
+                             : given;
   const json::Value answer = session.Check(session.MasterJson(
       {.method = "DELETE", .target = "/tokens/" + http::PercentEncode(id)}));
   session.Show(answer, {"revoked " + id});

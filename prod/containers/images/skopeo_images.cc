@@ -119,7 +119,7 @@ absl::StatusOr<io::PullSpec> Routed(io::PullSpec spec) {
     return spec;
   const json::Value config =
       json::Parse(spec.credentials).value_or(json::Value());
-  const auto login = auth::ParseBasicAuthorization(absl::StrCat(
+  const auto login = crypto::ParseBasicAuthorization(absl::StrCat(
       "Basic ", config["auths"][wire::kBuiltRegistry]["auth"].AsString()));
   if (!login)
     return absl::PermissionDeniedError(

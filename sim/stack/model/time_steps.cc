@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/auth/access_token.h"
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 #include "core/json/copy.h"
 #include "core/master/state/cluster.h"
 #include "sim/stack/model/phases.h"
@@ -126,7 +126,7 @@ void SkipDays(Model& m) {
     const std::string list =
         json::ToText(m.AskMaster("/ui/problems?fresh=true&notices=true"));
     const auto has = [&](const std::string& token) {
-      return absl::StrContains(list, auth::TokenIdOf(auth::Sha256(token)));
+      return absl::StrContains(list, auth::TokenIdOf(crypto::Sha256(token)));
     };
     return has(ending) == (days >= 6) && !has(lasting) ? "" : list;
   });

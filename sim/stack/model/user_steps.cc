@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/auth/access_token.h"
-#include "core/auth/secret.h"
+#include "core/crypto/secret.h"
 #include "sim/stack/model/reports.h"
 #include "sim/stack/model/steps.h"
 
@@ -75,7 +75,7 @@ bool SetPassword(Model& m) {
   if (has_succeeded) {
     const std::string last = exit.output.substr(exit.output.rfind(' ') + 1);
     dana.password =
-        auth::BasicAuthorization({"dana", last.substr(0, last.find('\n'))});
+        crypto::BasicAuthorization({"dana", last.substr(0, last.find('\n'))});
   }
   return EndAccountStep(m);
 }

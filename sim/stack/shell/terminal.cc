@@ -13,7 +13,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/auth/secret.h"
 #include "core/cli/commands/account_commands.h"
 #include "core/cli/commands/alerts_command.h"
 #include "core/cli/commands/balancer_command.h"
@@ -257,7 +256,7 @@ class Terminal::Invocation : public commands::Shell {
     std::map<std::string, std::string> blobs;
     const auto add = [&blobs](const std::string& bytes) {
       const std::string digest =
-          "sha256:" + absl::BytesToHexString(auth::Sha256(bytes));
+          "sha256:" + absl::BytesToHexString(crypto::Sha256(bytes));
       blobs[digest] = bytes;
       return absl::StrCat(R"({"digest":")", digest, R"(","size":)",
                           bytes.size(), "}");
@@ -399,7 +398,7 @@ std::unique_ptr<io::Job> Terminal::Start(io::Environment& process,
 }
 
 std::string LoginOf(const std::string& user) {
-  return auth::BasicAuthorization({user, "pw"});
+  return crypto::BasicAuthorization({user, "pw"});
 }
 
 bool Exit::held() const { return absl::StrContains(message, " is held"); }

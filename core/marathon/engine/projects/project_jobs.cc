@@ -132,7 +132,7 @@ void ProjectJobs::Update(const std::string& id, const Project& project) {
     for (const auto& [service, spec] : version->services) {
       if (!IsScheduled(*spec)) continue;
       const bool stopped = !IsJobStarted(context_.state, service);
-      after[service] = auth::Sha256(absl::StrCat(stopped, EncodeSpec(*spec)));
+      after[service] = crypto::Sha256(absl::StrCat(stopped, EncodeSpec(*spec)));
       jobs_[service] = {spec, number, stopped, after[service]};
     }
   }

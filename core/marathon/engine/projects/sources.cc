@@ -84,8 +84,8 @@ void Sources::OnHookCall(const std::string& call) {
   const size_t slash = call.find('/');
   const auto found = sources_.find("/" + call.substr(0, slash));
   if (slash != call.npos && found != sources_.end() &&
-      auth::ConstantTimeEquals(call.substr(slash + 1),
-                               found->second.record.hook_secret()))
+      crypto::ConstantTimeEquals(call.substr(slash + 1),
+                                 found->second.record.hook_secret()))
     ++found->second.hook_calls;
 }
 

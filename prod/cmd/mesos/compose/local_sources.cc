@@ -40,7 +40,7 @@ absl::StatusOr<std::string> LocalSources::HashOf(const std::string& file) {
   for (std::string hashes;;) {
     ASSIGN_OR_RETURN(const std::string part, ReadAll(input.get(), 1 << 20));
     if (part.empty()) return hashes;
-    hashes += auth::Sha256(part);
+    hashes += crypto::Sha256(part);
   }
 }
 
