@@ -44,8 +44,6 @@ void CheckUploads(Review& review) {
   if (review.intent.dry_run && !review.intent.is_rollback) return;
   for (const MissingUpload& missing :
        FindMissingUploads(review.engine, review.change)) {
-    if (review.engine.files().Has(UploadName(missing.app_id, missing.digest)))
-      continue;
     review.Refuse(InvalidField(
         "/container/volumes",
         absl::StrCat("Marathon does not have the files for '", missing.path,
@@ -74,7 +72,7 @@ void CheckExternalSecrets(Review& review) {
   for (const SpecChange& entry : review.defined) {
     for (const auto& [key, source] : entry.after->secrets) {
       if (!review.intent.project->external_secrets.contains(source)) continue;
-      // A master of 3.1 does not say which secrets it has.
+      // The master may not have listed its secrets yet.
       if (!review.state.stored_secrets)
         review.Warn(entry.after->id, MissingSecretText(source));
       if (LacksSecret(review.state, *entry.after, source))
@@ -119,8 +117,6 @@ struct AdmissionCheck {
 // These follow the validation and the caller's rights. They also run if the
 // validation has failed, so that one answer names all that must be corrected.
 constexpr AdmissionCheck kDefinitionChecks[] = {
-    // The client knows the keys that its services use.
-    {CheckFeaturesOfClient, "old-client"},
     // No app swaps its volume for a new, empty one, starts without its data,
     // gets that of a deleted app unawares, or returns to a deleted volume.
     {CheckReplacedVolumes, "replaced-volume"},
@@ -196,7 +192,6 @@ constexpr AdmissionCheck kAnnouncements[] = {
     // a site without TLS at first.
     {AnnounceKeptPorts, "cluster-ports"},
     {AnnouncePlainText, "plain-text"},
-    // It stays as another release has translated it.
 };
 
 void RunChecks(std::span<const AdmissionCheck> checks, Review& review) {
@@ -280,7 +275,7 @@ std::vector<MissingUpload> FindMissingUploads(Engine& engine,
   for (const auto& [id, entry] : change.specs) {
     if (!entry.after) continue;
     for (const auto& [digest, path] : UploadsOf(*entry.after)) {
-      if (!engine.files().uploads().contains(UploadName(id, digest)) &&
+      if (!engine.files().Has(UploadName(id, digest)) &&
           !(entry.before && UploadsOf(*entry.before).contains(digest))) {
         missing.push_back({id, digest, path});
       }
