@@ -10,6 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "core/discovery/service.h"
 #include "core/haproxy/lint.h"
 #include "core/launch_spec/lint.h"
 #include "core/marathon/catalog/claims.h"
@@ -106,10 +107,10 @@ void NoteSharedGpus(const RunSpec& spec, std::vector<std::string>& notes) {
 
 // Those of `ids` that have HAPROXY_* labels, and all such definitions that a
 // chain of shared claims leads to from them.
-haproxy::Services WithRivals(const Catalog& catalog, const Change& pending,
-                             std::vector<std::string> ids) {
+discovery::Services WithRivals(const Catalog& catalog, const Change& pending,
+                               std::vector<std::string> ids) {
   const Overlay view(catalog, pending);
-  haproxy::Services services;
+  discovery::Services services;
   std::set<std::string> seen_ids;
   std::set<std::string> seen_claims;
   // The index does not know the claims that are pending.
@@ -118,7 +119,7 @@ haproxy::Services WithRivals(const Catalog& catalog, const Change& pending,
     const RunSpecPtr spec = view.FindSpec(ids.back());
     ids.pop_back();
     if (!spec || !seen_ids.insert(spec->id).second) continue;
-    haproxy::Service service = ServiceOf(*spec);
+    discovery::Service service = ServiceOf(*spec);
     if (service.labels.empty()) continue;
     services.emplace(spec->id, std::move(service));
     for (const std::string& claim : ExclusiveClaimsOf(*spec)) {
