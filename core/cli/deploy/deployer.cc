@@ -1,6 +1,7 @@
 #include "core/cli/deploy/deployer.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <set>
 #include <utility>
@@ -418,10 +419,14 @@ void Deployer::Inspect() {
 
 void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
   result_.apps = answer.apps;
+  std::vector<std::string> lines;
   for (const client::AppSummary& app : answer.apps) {
-    if (IsInFile(app))
-      Warn(success_.empty() ? WarningLines(app) : WarningsWithFault(app));
+    if (!IsInFile(app)) continue;
+    std::ranges::copy(
+        success_.empty() ? WarningLines(app) : WarningsWithFault(app),
+        std::back_inserter(lines));
   }
+  Warn(lines);
   // Another deployment may wait for the one that is held, and would never end.
   std::vector<client::AppSummary> apps = answer.apps;
   std::ranges::stable_partition(apps, AwaitsPromotion);
@@ -495,8 +500,11 @@ void Deployer::OnProgress(
   }
   const std::string step = absl::StrCat("step ", progress.current_step, "/",
                                         progress.total_steps, " ");
+  std::vector<std::string> lines;
+  for (const client::AppSummary& app : progress.actions)
+    std::ranges::copy(WarningLines(app), std::back_inserter(lines));
+  Warn(lines);
   for (const client::AppSummary& app : progress.actions) {
-    Warn(WarningLines(app));
     if (CannotRun(app)) {
       return Finish(
           Kind::kFailed,
@@ -606,10 +614,12 @@ void Deployer::Conclude(std::string message) {
     }
     if (answer.ok()) {
       result_.apps = answer->apps;
+      std::vector<std::string> lines;
       for (const client::AppSummary& app : answer->apps) {
         if (IsInFile(app) && !replaced.contains(app.id))
-          Warn(WarningsWithFault(app));
+          std::ranges::copy(WarningsWithFault(app), std::back_inserter(lines));
       }
+      Warn(lines);
       if (FailIfScaledInVain()) return;
     } else if (!absl::IsNotFound(answer.status())) {
       print_(absl::StrCat("could not ask for warnings: ",
@@ -676,23 +686,27 @@ void Deployer::Announce(const client::DryRun& dry_run) {
     print_(Printable(each.kind + text));
     announced.insert(Printable("warning" + text));
   }
+  std::vector<std::string> lines;
   for (const auto* changes : {&dry_run.changes, &dry_run.warned}) {
     for (const client::Change& change : *changes) {
       for (const std::string& line : WarningLines(change)) {
         if (announced.contains(line) && warned_.insert(line).second)
           result_.warnings.push_back(line);
-        Warn({line});
+        lines.push_back(line);
       }
     }
   }
+  Warn(lines);
 }
 
 void Deployer::Warn(const std::vector<std::string>& lines) {
+  std::vector<std::string> fresh;
   for (const std::string& line : lines) {
     if (!warned_.insert(line).second) continue;
     result_.warnings.push_back(line);
-    print_(line);
+    fresh.push_back(line);
   }
+  for (const std::string& line : JoinWarnings(fresh)) print_(line);
 }
 
 bool Deployer::IsNews(const std::string& subject, const std::string& gist) {

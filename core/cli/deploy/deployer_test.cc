@@ -167,6 +167,23 @@ TEST_F(DeployerTest, PrintsEachWarningOnceIncludingThoseThatComeLate) {
   EXPECT_EQ(lines_.back(), "warning: /a: Late.");
 }
 
+TEST_F(DeployerTest, PrintsAWarningOfSeveralAppsOnce) {
+  const DeployResult result = Deploy({
+      {kDryRun, 200,
+       R"({"changes":[{"id":"/a","warnings":["Same: text.","Own."]},)"
+       R"({"id":"/b","warnings":["Same: text."]}]})"},
+      {kPut, 200, R"({"deploymentId":"d"})"},
+      {kPoll, 200, R"({"state":"succeeded"})"},
+      {"/v2/quorate/apps/a", 200, "{}"},
+  });
+  EXPECT_EQ(result.warnings.size(), 3);
+  std::erase_if(lines_, [](const std::string& line) {
+    return !line.starts_with("warning");
+  });
+  EXPECT_EQ(lines_, (std::vector<std::string>{"warning: /a, /b: Same: text.",
+                                              "warning: /a: Own."}));
+}
+
 TEST_F(DeployerTest, StopsAtAHeldCanaryOnceTheOtherAppsAreDone) {
   const auto progress = [](const std::string& other) {
     return Exchange{kPoll, 200,

@@ -1,6 +1,7 @@
 #include "core/cli/deploy/lines.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -89,6 +90,29 @@ std::vector<std::string> WarningLines(const client::Change& change) {
         " brings it back"));
   }
   return lines;
+}
+
+std::vector<std::string> JoinWarnings(const std::vector<std::string>& lines) {
+  const std::string prefix = "warning: ";
+  std::vector<std::string> joined;
+  std::map<std::string, size_t> by_text;
+  for (const std::string& line : lines) {
+    const size_t end = line.find(": ", prefix.size());
+    if (!line.starts_with(prefix + "/") || end == line.npos) {
+      joined.push_back(line);
+      continue;
+    }
+    const auto [known, is_new] =
+        by_text.emplace(line.substr(end), joined.size());
+    if (is_new) {
+      joined.push_back(line);
+      continue;
+    }
+    std::string& first = joined[known->second];
+    first.insert(first.size() - known->first.size(),
+                 ", " + line.substr(prefix.size(), end - prefix.size()));
+  }
+  return joined;
 }
 
 std::string FieldChangeLine(const client::FieldChange& field) {

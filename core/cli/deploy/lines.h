@@ -19,6 +19,10 @@ std::vector<std::string> AppsLines(const client::AppList& answer);
 std::vector<std::string> WarningLines(const client::AppSummary& app);
 std::vector<std::string> WarningLines(const client::Change& change);
 
+// Joins those of such lines that differ only in their app, as in
+// "warning: /shop/a, /shop/b: TEXT".
+std::vector<std::string> JoinWarnings(const std::vector<std::string>& lines);
+
 std::string FieldChangeLine(const client::FieldChange& field);
 std::vector<std::string> ChangeLines(const client::DryRun& dry_run);
 std::vector<std::string> StepLines(const client::DryRun& dry_run);
