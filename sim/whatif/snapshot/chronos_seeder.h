@@ -24,9 +24,6 @@ class ChronosSeeder {
 
   // Returns false if `task` is no run of a simulated job.
   bool Adopt(const client::Task& task, TaskPlacer& placer);
-  [[deprecated]] bool Adopt(const json::Value& task, TaskPlacer& placer) {
-    return Adopt(client::As<client::Task>(task), placer);
-  }
   // Fills Snapshot::chronos_store.
   void Finish();
 

@@ -32,9 +32,6 @@ class MarathonSeeder {
   void Relabel(const marathon::AgentPtr& agent, mesos::v1::Resource& resource);
   // Returns false if `task` belongs to no simulated definition.
   bool Adopt(const client::Task& task, TaskPlacer& placer);
-  [[deprecated]] bool Adopt(const json::Value& task, TaskPlacer& placer) {
-    return Adopt(client::As<client::Task>(task), placer);
-  }
   // Fills Snapshot::marathon_store.
   void Finish();
 

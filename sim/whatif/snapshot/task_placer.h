@@ -40,11 +40,6 @@ class TaskPlacer {
   // executor comes with it. The reference is valid until the next call.
   TaskSeed& Place(const client::Task& task, const std::string& task_id,
                   const Owner& owner);
-  [[deprecated]] TaskSeed& Place(const json::Value& task,
-                                 const std::string& task_id,
-                                 const Owner& owner) {
-    return Place(client::As<client::Task>(task), task_id, owner);
-  }
   void PlaceExecutorsWithoutTasks();
 
  private:
