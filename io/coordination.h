@@ -113,12 +113,8 @@ class CoordinationSession {
   // Applies all operations atomically, in order, or none of them. Each sees the
   // effects of those before it. The error is that of the first one that fails;
   // InvalidArgument also for an empty list or above kMaxMultiBytes.
-  // Implementations that predate this method answer Unimplemented at once.
-  virtual void Multi(const std::vector<Operation>& /*operations*/,
-                     OnStatus done) {
-    std::exchange(done, nullptr)(
-        absl::UnimplementedError("multi-operations are not supported"));
-  }
+  virtual void Multi(const std::vector<Operation>& operations,
+                     OnStatus done) = 0;
 
   // Takes all permissions on an existing node from everyone but this session's
   // credentials, which it needs. Implementations that have no permissions for

@@ -187,7 +187,6 @@ class WorkQueue {
     Run(std::move(work), std::move(done));
   }
 };
-using Lane [[deprecated]] = WorkQueue;
 
 }  // namespace quorate::io
 

@@ -39,18 +39,7 @@ class Environment {
   virtual Containers& containers() = 0;
 
   // Creates a queue for blocking disk work; `name` shows in traces and in ps.
-  // A subclass must override one of these two methods, since by default each
-  // calls the other.
-  virtual std::unique_ptr<WorkQueue> NewWorkQueue(absl::string_view name) {
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-    return NewLane(name);
-#pragma GCC diagnostic pop
-  }
-  [[deprecated]] virtual std::unique_ptr<WorkQueue> NewLane(
-      absl::string_view name) {
-    return NewWorkQueue(name);
-  }
+  virtual std::unique_ptr<WorkQueue> NewWorkQueue(absl::string_view name) = 0;
 
   // Ends the process after the running callback returns. No other callback runs
   // and queued bytes are not sent; connected coordination sessions are closed.

@@ -9,7 +9,6 @@ namespace quorate {
 
 // Enables `bug` in place of any earlier mutation; kNone disables it.
 void EnableMutation(Bug bug);
-[[deprecated]] inline void Plant(Bug bug) { EnableMutation(bug); }
 
 }  // namespace quorate
 

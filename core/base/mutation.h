@@ -74,10 +74,8 @@ enum class Bug {
   kHaltUnexplained,
   // Only one of two replicas on copies of one disk is notified of the clone.
   kOneCopyNotified,
-  kOneCopyTold [[deprecated]] = kOneCopyNotified,
   // A quarantined replica reports a new incarnation after each start.
   kQuarantinedGetsNewIncarnation,
-  kQuarantinedLivesOn [[deprecated]] = kQuarantinedGetsNewIncarnation,
   // The exit of a process on a copy of the leader's disk is taken for the
   // leader's exit.
   kCopyIsLeader,
@@ -106,7 +104,6 @@ enum class Bug {
   kUnreachableUncommitted,
   // The master does not ask about a task that its agent does not list.
   kLaunchLossUnreported,
-  kLaunchLossUntold [[deprecated]] = kLaunchLossUnreported,
   // A framework that does not read is not cut off.
   kSlowReaderKept,
   // A subscription is confirmed before the registry has committed it.
@@ -127,7 +124,6 @@ enum class Bug {
   kHeadroomGranted,
   // The headroom for a role is withheld from that role too.
   kHeadroomWithheldFromOwner,
-  kHeadroomForNobody [[deprecated]] = kHeadroomWithheldFromOwner,
   // Marathon. A change is acknowledged before it is durable.
   kMarathonAckBeforeDurable,
   // Tasks that belong to no instance are left running.
@@ -191,7 +187,6 @@ consteval Bug NamedBug(const char* name) {
 
 // Returns whether `bug` is enabled in this process.
 bool Mutated(Bug bug);
-[[deprecated]] inline bool Planted(Bug bug) { return Mutated(bug); }
 
 }  // namespace quorate
 

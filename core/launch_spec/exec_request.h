@@ -1,7 +1,7 @@
 // What `mesos exec`, `run` and `cp` ask of a session beyond a command line.
 //
 // The request travels as the arguments of a program that does not exist. An
-// agent of release 3.1 therefore fails the session, and ignores nothing.
+// agent that does not know the request therefore fails the session.
 
 #ifndef QUORATE_CORE_LAUNCH_SPEC_EXEC_REQUEST_H_
 #define QUORATE_CORE_LAUNCH_SPEC_EXEC_REQUEST_H_

@@ -17,8 +17,7 @@ inline bool HasExitedWith(const mesos::v1::TaskStatus& status, int code) {
   for (const mesos::v1::Label& label : status.labels().labels()) {
     if (label.key() == kExitStatusLabel) return label.value() == number;
   }
-  // Agents up to 3.3 send only the text.
-  return status.message().ends_with("exited with status " + number);
+  return false;
 }
 
 }  // namespace quorate::launch_spec

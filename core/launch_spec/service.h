@@ -2,7 +2,7 @@
 //
 // The settings are the task's `data`, which no definition can set. A report is
 // a label of each status update. A new RestartRule is a MESSAGE to the task's
-// executor. An agent of 3.1 ignores both, and ends the task with its process.
+// executor.
 
 #ifndef QUORATE_CORE_LAUNCH_SPEC_SERVICE_H_
 #define QUORATE_CORE_LAUNCH_SPEC_SERVICE_H_

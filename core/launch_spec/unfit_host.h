@@ -5,27 +5,19 @@
 #define QUORATE_CORE_LAUNCH_SPEC_UNFIT_HOST_H_
 
 #include "absl/status/status.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace quorate::launch_spec {
 
-inline constexpr char kUnfitHost[] = "this host cannot run it, because ";
 // A status with REASON_CONTAINER_LAUNCH_FAILED has this label, with the value
 // "true" or "false". Within the agent, an error has a payload of this name.
 inline constexpr char kUnfitHostLabel[] = "QUORATE_UNFIT_HOST";
 
 inline absl::Status UnfitHostError(absl::string_view cause) {
-  absl::Status error =
-      absl::FailedPreconditionError(absl::StrCat(kUnfitHost, cause));
+  absl::Status error = absl::FailedPreconditionError(
+      absl::StrCat("this host cannot run it, because ", cause));
   error.SetPayload(kUnfitHostLabel, absl::Cord());
   return error;
-}
-
-// For the message of a task whose agent is of 3.3 or earlier, and sets no
-// label.
-inline bool BlamesHost(absl::string_view message) {
-  return absl::StrContains(message, kUnfitHost);
 }
 
 }  // namespace quorate::launch_spec

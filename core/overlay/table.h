@@ -56,8 +56,8 @@ class Table {
   }
   const Settings& settings() const { return (*this)[kSettingsKey].settings(); }
 
-  // The entry whose number marks the packets of a task. A master of 3.2, or one
-  // that is short of numbers, makes none for a single service.
+  // The entry whose number marks the packets of a task. A master that is short
+  // of numbers, makes none for a single service.
   const Entry& Granted(const Membership& wanted) const {
     const Entry& own = (*this)[KeyOf(wanted)];
     return HasValue(own) ? own

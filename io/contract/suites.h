@@ -45,9 +45,6 @@ class DiskContract : public ContractTest {
  protected:
   // Runs `work` on a work queue of process 0, where disk calls belong.
   void OnWorkQueue(const std::function<void(Disk&)>& work);
-  [[deprecated]] void OnLane(const std::function<void(Disk&)>& work) {
-    OnWorkQueue(work);
-  }
   // Returns a path in the directory of process 0.
   std::string Path(const std::string& name) {
     return world().directory(0) + "/" + name;
@@ -55,7 +52,6 @@ class DiskContract : public ContractTest {
 };
 
 class WorkQueueContract : public ContractTest {};
-using LaneContract [[deprecated]] = WorkQueueContract;
 
 class RandomContract : public ContractTest {};
 

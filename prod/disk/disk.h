@@ -53,10 +53,6 @@ absl::Status MakeStateDirectory(const std::string& path);
 // run on `loop`, which must outlive the queue.
 std::unique_ptr<io::WorkQueue> NewThreadWorkQueue(EventLoop* loop,
                                                   absl::string_view name);
-[[deprecated]] inline std::unique_ptr<io::WorkQueue> NewThreadLane(
-    EventLoop* loop, absl::string_view name) {
-  return NewThreadWorkQueue(loop, name);
-}
 
 }  // namespace quorate::prod
 

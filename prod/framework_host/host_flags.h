@@ -54,7 +54,6 @@ class FrameworkHostFlags {
   options::MembershipFlag membership_;
   options::LoggingFlags logging_;
 };
-using ShellFlags [[deprecated]] = FrameworkHostFlags;
 
 // Rewrites "--name value" as "--name=value", as the original frameworks' users
 // write it. The flags in `booleans` and "--no-..." take no value.

@@ -298,8 +298,8 @@ class LocalCluster:
                     *self.layout.master_flags,
                 ],
                 # Marathon and Chronos listen on the same address, and nothing
-                # restarts a master that exits. These are no flags, since tests
-                # also start the masters of earlier releases.
+                # restarts a master that exits. These are no flags, so that the
+                # user's environment can override them.
                 {"MESOS_RELAY_WITHOUT_LOGINS": "true",
                  "MESOS_ON_LOST_LEADERSHIP": "standby", **os.environ},
             )

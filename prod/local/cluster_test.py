@@ -101,17 +101,6 @@ class LayoutTest(unittest.TestCase):
         local.await_frameworks(seconds=-1)
         self.assertEqual(said, ["  the leader does not list marathon"])
 
-    def test_an_earlier_marathon_gets_no_flag_that_it_lacks(self):
-        program = self.folder / "marathon"
-        marathon = frameworks.Framework("marathon", self.folder / "m", 8080)
-        for usage, known in ("--[no-]replace_on_suspicion", True), ("", False):
-            program.write_text("#!/bin/sh\necho '%s'\n" % usage)
-            program.chmod(0o755)
-            with mock.patch.object(marathon, "start") as start:
-                marathon.launch(self.folder, "master")
-            self.assertEqual(
-                "--replace_on_suspicion" in start.call_args.args[0], known)
-
     def test_refuses_a_taken_port(self):
         with socket.socket() as taken:
             taken.bind((cluster.HOST, 0))

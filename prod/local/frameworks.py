@@ -7,7 +7,6 @@ import pathlib
 import pwd
 import shutil
 import socket
-import subprocess
 
 from prod.local import processes, security, zookeeper
 
@@ -42,20 +41,10 @@ class Framework(processes.Process):  # type: ignore[misc]  # untyped base
         self.start([
             str(programs / self.name),
             *self._own_flags(master),
-            *self._newer_flags(programs),
             "--work_dir=%s" % (self.folder / "work"),
             "--config_dir=%s" % conf,
             *self._access.flags(self._role()),
         ])
-
-    def _newer_flags(self, programs: pathlib.Path) -> list[str]:
-        """Leaves out what the program of an earlier release would refuse."""
-        if self.name != "marathon":
-            return []
-        usage = subprocess.run([programs / self.name, "--help"], check=True,
-                               stdout=subprocess.PIPE).stdout
-        return (["--replace_on_suspicion"]
-                if b"replace_on_suspicion" in usage else [])
 
     def _role(self) -> str:
         """Whose security settings it takes."""
@@ -64,6 +53,8 @@ class Framework(processes.Process):  # type: ignore[misc]  # untyped base
     def _own_flags(self, master: str) -> list[str]:
         flags = ["--master=" + master, "--http_address=" + zookeeper.HOST,
                  "--http_port=%d" % self.port]
+        if self.name == "marathon":
+            flags.append("--replace_on_suspicion")
         # Jobs run as root by default, which only a root agent can do.
         if self.name == "chronos":
             flags.append("--user=" + pwd.getpwuid(os.geteuid()).pw_name)

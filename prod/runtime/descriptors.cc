@@ -8,7 +8,6 @@
 #include <cerrno>
 #include <cstdio>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace quorate::prod {
@@ -64,10 +63,6 @@ std::string DescribeDescriptorShortage(int error) {
   return absl::StrCat("the process is ", kShortage, " (its limit is ",
                       CurrentLimit().rlim_cur,
                       "); raise LimitNOFILE= or 'ulimit -Hn'");
-}
-
-bool MentionsDescriptorShortage(absl::string_view message) {
-  return absl::StrContains(message, kShortage);
 }
 
 }  // namespace quorate::prod

@@ -25,10 +25,6 @@ bool DescriptorsRunLow(int open_fd);
 // The cause and the remedy, for a message about EMFILE or ENFILE.
 std::string DescribeDescriptorShortage(int error);
 
-// Whether a message contains such a description. It remains only for programs
-// that were written against release 3.3; use io::IsDescriptorShortage.
-bool MentionsDescriptorShortage(absl::string_view message);
-
 }  // namespace quorate::prod
 
 #endif  // QUORATE_PROD_RUNTIME_DESCRIPTORS_H_

@@ -3,15 +3,6 @@
 #include <utility>
 
 namespace quorate::agent {
-namespace {
-
-bool SaysMarkedGone(const wire::ShutdownAgent& order) {
-  if (order.has_marked_gone()) return order.marked_gone();
-  // Masters up to 3.3 send only the text.
-  return order.message() == "The agent has been marked gone by an operator";
-}
-
-}  // namespace
 
 using wire::AgentMessage;
 
@@ -70,7 +61,7 @@ void Commands::Run(AgentMessage message) {
       return executors.OnFrameworkReturned(id);
     }
     case AgentMessage::kShutdownAgent:
-      if (SaysMarkedGone(message.shutdown_agent())) context_.on_marked_gone();
+      if (message.shutdown_agent().marked_gone()) context_.on_marked_gone();
       return context_.shut_down(message.shutdown_agent().message());
     case AgentMessage::kApplyOperation:
       if (!refuses_new_work_) operations.Apply(message.apply_operation());

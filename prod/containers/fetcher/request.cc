@@ -27,9 +27,7 @@ std::string EncodeFetchRequest(const FetchRequest& request) {
 }
 
 absl::StatusOr<FetchRequest> DecodeFetchRequest(absl::string_view bytes) {
-  std::vector<std::string> fields = absl::StrSplit(bytes, '\0');
-  // An agent of 3.1 that still runs during an upgrade sends no namespace.
-  if (fields.size() == 9) fields.emplace_back();
+  const std::vector<std::string> fields = absl::StrSplit(bytes, '\0');
   int64_t stall_ns = 0;
   uint64_t max_bytes = 0;
   uint32_t action = 0;

@@ -45,7 +45,7 @@ bool IsHostUnfit(const TaskStatus& status) {
     if (label.key() == launch_spec::kUnfitHostLabel)
       return label.value() == "true";
   }
-  return launch_spec::BlamesHost(status.message());
+  return false;
 }
 
 bool UpdateAddresses(const TaskStatus& status, Task& task) {
