@@ -36,7 +36,7 @@ class Partitions:
         # Its own words: it may be cut off from this process as well.
         await_true("the old leader has stepped down", lambda: (
             len(re.findall("lost leadership", old.log()))
-            >= len(old.reigns())))
+            >= len(old.epochs())))
 
     def test_the_leader_is_cut_off(self):
         cluster = self.begin()
@@ -78,11 +78,11 @@ class Partitions:
             cluster.heal()
             # A follower that hears nobody deposes nobody.
             leader = cluster.await_leader()
-            epochs = leader.reigns()
+            epochs = leader.epochs()
             deaf = self.others(cluster, leader)[0]
             cluster.cut_one_way(self.others(cluster, deaf), [deaf])
             load.await_progress()
-            self.assertEqual(leader.reigns(), epochs)
+            self.assertEqual(leader.epochs(), epochs)
             cluster.heal()
 
     def test_flapping_and_agents(self):

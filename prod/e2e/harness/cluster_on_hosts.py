@@ -241,7 +241,7 @@ class Master(Machine):
         status = self.log_status()
         return status and status["role"]
 
-    def reigns(self):
+    def epochs(self):
         return [int(epoch) for epoch in
                 re.findall(r"leading, in epoch (\d+)", self.log())]
 

@@ -276,7 +276,7 @@ class Load:
         for agent, obeyed in crowd.items():
             self.history.obeyed[agent] = [e for _, e in sorted(obeyed)]
         for master in self.cluster.masters + self.cluster.retired:
-            self.history.reigns[master.name] = master.reigns()
+            self.history.epochs[master.name] = master.epochs()
         self.history.refused = [line[1] for line
                                 in self._crowd_lines("refused")]
 
@@ -299,8 +299,8 @@ class Load:
     def summary(self):
         return "%d tasks, %d finished, %d agents admitted, %s" % (
             len(self.history.tasks), self._finished(), self.admitted(),
-            {m.name: m.reigns() for m in self.cluster.masters
-             + self.cluster.retired if m.reigns()})
+            {m.name: m.epochs() for m in self.cluster.masters
+             + self.cluster.retired if m.epochs()})
 
 
 def _lines(path):

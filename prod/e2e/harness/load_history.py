@@ -44,7 +44,7 @@ class History:
     # The epochs that each agent obeyed, in order, by agent.
     obeyed: dict = dataclasses.field(default_factory=dict)
     # The epochs in which each master said that it leads, by master.
-    reigns: dict = dataclasses.field(default_factory=dict)
+    epochs: dict = dataclasses.field(default_factory=dict)
     # Agents that were told that they are admitted, and what the registry
     # holds in the end.
     admitted: set = dataclasses.field(default_factory=set)
@@ -63,8 +63,8 @@ def violations(history):
             history.agents_before, history.agents_after))
     for agent, epochs in sorted(history.obeyed.items()):
         if epochs != sorted(epochs):
-            broken.append("%s obeyed an older reign: %s" % (agent, epochs))
-    broken += _reign_violations(history)
+            broken.append("%s obeyed an older epoch: %s" % (agent, epochs))
+    broken += _epoch_violations(history)
     for agent in sorted(history.admitted - history.registry):
         broken.append("the registry has forgotten agent %s" % agent)
     for agent in history.refused:
@@ -100,9 +100,9 @@ def _wrong(states):
     return after or set(before) - EXPECTED
 
 
-def _reign_violations(history):
+def _epoch_violations(history):
     masters = collections.defaultdict(list)
-    for master, epochs in sorted(history.reigns.items()):
+    for master, epochs in sorted(history.epochs.items()):
         for epoch in epochs:
             masters[epoch].append(master)
     for epoch, leaders in sorted(masters.items()):

@@ -13,7 +13,7 @@ GOOD = History(
     },
     agents_before={"a1": "S0"}, agents_after={"a1": "S0"},
     obeyed={"a1": [1, 1, 7]},
-    reigns={"m1": [1], "m2": [7]},
+    epochs={"m1": [1], "m2": [7]},
     admitted={"S1"}, registry={"S0", "S1"})
 
 
@@ -81,11 +81,11 @@ class HistoryTest(unittest.TestCase):
     def test_an_agent_that_obeys_a_former_leader(self):
         def regress(history):
             history.obeyed["a1"].append(1)
-        self.assertIn("older reign", self.broken(regress))
+        self.assertIn("older epoch", self.broken(regress))
 
     def test_an_epoch_of_two_or_of_nobody(self):
         def two(history):
-            history.reigns["m1"].append(7)
+            history.epochs["m1"].append(7)
         self.assertIn("epoch 7 had the leaders m1, m2", self.broken(two))
 
         def nobody(history):
