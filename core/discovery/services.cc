@@ -25,7 +25,7 @@ ServicePort ParsePort(const client::ServicePort& given) {
         state == "serving" ||
         (state == "unhealthy" && Mutated(Bug::kHaproxyKeepsUnhealthy));
     const io::Endpoint server{endpoint.ip, PortOf(endpoint.port)};
-    if (!IsIpv4Address(server.ip) || server.port == 0) continue;
+    if (!http::IsIpv4Address(server.ip) || server.port == 0) continue;
     if (serves) port.servers.insert(server);
     if (endpoint.restarting) port.restarting.insert(server);
   }
@@ -34,7 +34,7 @@ ServicePort ParsePort(const client::ServicePort& given) {
 
 // Empty unless `text` is an IPv4 address.
 std::string AddressOf(const std::string& text) {
-  return IsIpv4Address(text) ? text : "";
+  return http::IsIpv4Address(text) ? text : "";
 }
 
 void AddIfServing(const client::ServiceInstance& given, Service& service) {
@@ -161,14 +161,15 @@ absl::StatusOr<Services> ParseServices(absl::string_view body,
           .certificates = list->certificates,
           .floating_address = AddressOf(list->floating_address)};
   for (const std::string& ip : list->floating_peers) {
-    if (IsIpv4Address(ip)) info.floating_peers.insert(ip);
+    if (http::IsIpv4Address(ip)) info.floating_peers.insert(ip);
   }
   for (const std::string& item : list->agents) {
     const absl::StatusOr<io::Endpoint> agent = io::ParseEndpoint(item);
-    if (agent.ok() && IsIpv4Address(agent->ip)) info.agents.insert(*agent);
+    if (agent.ok() && http::IsIpv4Address(agent->ip))
+      info.agents.insert(*agent);
   }
   for (const auto& [name, ip] : list->servers) {
-    if (IsIpv4Address(ip)) info.servers[name] = ip;
+    if (http::IsIpv4Address(ip)) info.servers[name] = ip;
   }
   Services services;
   for (const client::ServedApp& app : list->services) {

@@ -38,8 +38,6 @@ inline HealthCheck ParseHealthCheck(const json::Value& check) {
   return ParseHealthCheck(client::As<client::HealthCheck>(check));
 }
 
-using http::IsIpv4Address;
-
 }  // namespace quorate::discovery
 
 #endif  // QUORATE_CORE_DISCOVERY_SERVICES_H_

@@ -28,9 +28,9 @@ constexpr char kOriginalEvents[] =
 constexpr char kNameServerEvents[] = "&event_type=quorate_barrier_event";
 constexpr char kServicesPath[] = "/v2/quorate/services";
 
-// Probes find a silent leader, and bring the news that has no event: the
-// barriers of 3.3, certificates and the peers of a floating address. They slow
-// down where there is no instance to turn to, and none of these can be urgent.
+// Probes find a silent leader, and bring the news that has no event:
+// certificates and the peers of a floating address. They slow down where there
+// is no instance to turn to, and neither can be urgent.
 // An event ends the wait. Marathon forgets a name server after twice this time.
 constexpr io::Duration kRestingProbeInterval = std::chrono::seconds(5);
 constexpr io::Duration kQuietBeforeRest = std::chrono::minutes(2);
@@ -371,7 +371,7 @@ class Watcher::Session {
 
   io::Duration ProbeInterval() const {
     if (original_) return kOriginalProbeInterval;
-    const bool is_quiet = IsIpv4Address(address_.host) &&
+    const bool is_quiet = http::IsIpv4Address(address_.host) &&
                           clock_.Now() - last_event_ > kQuietBeforeRest;
     const bool awaits_peers =
         !watcher_.passed_barrier_ && !watcher_.info_.floating_address.empty();
@@ -477,7 +477,7 @@ io::Duration Watcher::TimeUntilRival() const {
 
 void Watcher::OnSilence() {
   if (options_.marathons.size() == 1 &&
-      IsIpv4Address(options_.marathons.front().host)) {
+      http::IsIpv4Address(options_.marathons.front().host)) {
     return;
   }
   // A rival that has subscribed is reading all services, which may take long.

@@ -23,11 +23,6 @@ void Publisher::Update(const discovery::Services& services,
 
 void Publisher::Step() {
   if (busy_ || !std::exchange(changed_, false)) return;
-  if (marathon_->framework_name.empty()) {
-    return Report(
-        {"the names are not updated, because this Marathon does not "
-         "report its instances; upgrade it"});
-  }
   Zone zone = BuildZone(*services_, *marathon_, settings_.domain);
   Report(std::move(zone.problems));
   statistics_.names = zone.records.size();

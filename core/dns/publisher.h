@@ -16,8 +16,8 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "core/discovery/service.h"
 #include "core/dns/settings.h"
-#include "core/haproxy/service.h"  // IWYU pragma: export
 #include "io/clock.h"
 
 namespace quorate::dns {

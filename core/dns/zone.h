@@ -20,7 +20,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/haproxy/service.h"  // IWYU pragma: export
+#include "core/discovery/service.h"
 
 namespace quorate::dns {
 

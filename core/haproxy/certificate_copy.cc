@@ -48,7 +48,7 @@ absl::StatusOr<PublicCertificates> WriteBundle(io::Disk& disk,
     return absl::InternalError("Marathon has sent a malformed name");
   }
   PublicCertificates result{
-      .digest = absl::BytesToHexString(auth::Sha256(text)),
+      .digest = absl::BytesToHexString(crypto::Sha256(text)),
       .thumbprint = bundle->thumbprint,
       .challenged = {bundle->names.begin(), bundle->names.end()},
       .directory = directory};
@@ -95,7 +95,7 @@ CertificateCopy::CertificateCopy(io::Environment& environment,
   Report(saved.ok() ? WriteBundle(disk, directory_, *saved) : saved.status());
 }
 
-void CertificateCopy::Update(Watcher& watcher) {
+void CertificateCopy::Update(discovery::Watcher& watcher) {
   const std::string& digest = watcher.info().certificates;
   if (busy_ || digest.empty() || (digest == current_.digest && error_.ok())) {
     return;
@@ -113,7 +113,7 @@ void CertificateCopy::Update(Watcher& watcher) {
       });
 }
 
-void CertificateCopy::Store(Watcher& watcher, std::string bundle) {
+void CertificateCopy::Store(discovery::Watcher& watcher, std::string bundle) {
   const auto result = std::make_shared<absl::StatusOr<PublicCertificates>>();
   busy_ = true;
   retry_.Cancel();
@@ -123,13 +123,15 @@ void CertificateCopy::Store(Watcher& watcher, std::string bundle) {
       },
       [this, result, &watcher] {
         // The bundle may be newer than the digest that the watcher has seen.
-        UpdateAfter(result->ok() ? Watcher::kProbeInterval : kRetryPause,
-                    watcher);
+        UpdateAfter(
+            result->ok() ? discovery::Watcher::kProbeInterval : kRetryPause,
+            watcher);
         Report(*result);
       });
 }
 
-void CertificateCopy::UpdateAfter(io::Duration pause, Watcher& watcher) {
+void CertificateCopy::UpdateAfter(io::Duration pause,
+                                  discovery::Watcher& watcher) {
   retry_ = environment_.clock().RunAfter(pause, [this, &watcher] {
     busy_ = false;
     Update(watcher);

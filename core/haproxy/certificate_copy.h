@@ -14,8 +14,8 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "core/discovery/watcher.h"
 #include "core/haproxy/settings.h"
-#include "core/haproxy/watcher.h"
 #include "io/environment.h"
 
 namespace quorate::haproxy {
@@ -34,11 +34,11 @@ class CertificateCopy {
                   OnChange on_change);
 
   // Call it after each change that `watcher` reports.
-  void Update(Watcher& watcher);
+  void Update(discovery::Watcher& watcher);
 
  private:
-  void Store(Watcher& watcher, std::string bundle);
-  void UpdateAfter(io::Duration pause, Watcher& watcher);
+  void Store(discovery::Watcher& watcher, std::string bundle);
+  void UpdateAfter(io::Duration pause, discovery::Watcher& watcher);
   void Report(const absl::StatusOr<PublicCertificates>& result);
 
   io::Environment& environment_;

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/haproxy/services.h"
+#include "core/discovery/services.h"
 #include "core/haproxy/syntax.h"
 
 namespace quorate::haproxy {
@@ -22,12 +22,12 @@ constexpr const char* kClusterComments[] = {"# v1 current cluster: ",
 
 // A port of `old` serves the port with its number, or else the one at its
 // position if that has only been renumbered.
-void AddOldServers(const Service& old, Service& service) {
-  const auto find = [](const Service& in, int number) {
-    return std::ranges::find(in.ports, number, &ServicePort::number);
+void AddOldServers(const discovery::Service& old, discovery::Service& service) {
+  const auto find = [](const discovery::Service& in, int number) {
+    return std::ranges::find(in.ports, number, &discovery::ServicePort::number);
   };
   for (size_t i = 0; i < service.ports.size(); ++i) {
-    ServicePort& port = service.ports[i];
+    discovery::ServicePort& port = service.ports[i];
     auto same = port.number == 0 ? old.ports.end() : find(old, port.number);
     if (same == old.ports.end() && i < old.ports.size() &&
         (old.ports[i].number == 0 ||
@@ -38,15 +38,17 @@ void AddOldServers(const Service& old, Service& service) {
     port.servers.insert(same->servers.begin(), same->servers.end());
   }
   service.since = std::min(service.since, old.since);
-  for (Service& version : service.versions) AddOldServers(old, version);
+  for (discovery::Service& version : service.versions)
+    AddOldServers(old, version);
 }
 
-std::optional<Services> RestoreCluster(absl::string_view config,
-                                       absl::string_view comment) {
-  std::optional<Services> restored;
+std::optional<discovery::Services> RestoreCluster(absl::string_view config,
+                                                  absl::string_view comment) {
+  std::optional<discovery::Services> restored;
   for (absl::string_view line : absl::StrSplit(config, '\n')) {
     if (!absl::ConsumePrefix(&line, comment)) continue;
-    absl::StatusOr<Services> services = ParseServices(line);
+    absl::StatusOr<discovery::Services> services =
+        discovery::ParseServices(line);
     if (!services.ok()) {
       LOG(WARNING) << "ignoring the lines '" << comment
                    << "...' of haproxy.cfg: " << services.status().message();
@@ -71,8 +73,8 @@ ClusterUnion::ClusterUnion(absl::string_view saved_config) {
   }
 }
 
-const Services* ClusterUnion::Update(Cluster cluster,
-                                     const Services& services) {
+const discovery::Services* ClusterUnion::Update(
+    Cluster cluster, const discovery::Services& services) {
   clusters_[cluster] = services;
   if (!clusters_[kCurrent] || !clusters_[kOld]) {
     LOG_FIRST_N(INFO, 1) << "keeping the saved configuration until --marathon "
@@ -92,10 +94,11 @@ std::string ClusterUnion::Comments() const {
   for (const Cluster cluster : {kCurrent, kOld}) {
     if (!clusters_[cluster]) continue;
     // The first line says that the cluster is known, even without apps.
-    absl::StrAppend(&text, kClusterComments[cluster], EncodeServices({}), "\n");
+    absl::StrAppend(&text, kClusterComments[cluster],
+                    discovery::EncodeServices({}), "\n");
     for (const auto& entry : *clusters_[cluster]) {
-      absl::StrAppend(&text, kClusterComments[cluster], EncodeServices({entry}),
-                      "\n");
+      absl::StrAppend(&text, kClusterComments[cluster],
+                      discovery::EncodeServices({entry}), "\n");
     }
   }
   return text;

@@ -13,7 +13,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/haproxy/service.h"
+#include "core/discovery/service.h"
 
 namespace quorate::haproxy {
 
@@ -27,14 +27,15 @@ class ClusterUnion {
   // Returns the union, which lives as long as this object. Returns null while
   // the other cluster has not answered and may own servers of `saved_config`,
   // which happens only if that was saved without Comments.
-  const Services* Update(Cluster cluster, const Services& services);
+  const discovery::Services* Update(Cluster cluster,
+                                    const discovery::Services& services);
 
   // Lines for haproxy.cfg, from which the constructor restores both clusters.
   std::string Comments() const;
 
  private:
-  std::array<std::optional<Services>, 2> clusters_;
-  Services joined_;
+  std::array<std::optional<discovery::Services>, 2> clusters_;
+  discovery::Services joined_;
 };
 
 }  // namespace quorate::haproxy

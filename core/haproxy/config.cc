@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/discovery/service.h"
 #include "core/haproxy/first_certificate.h"
 #include "core/haproxy/syntax.h"
 #include "core/haproxy/versions.h"
@@ -244,16 +245,16 @@ const Proxy* SuccessorOf(const Proxy& former, const Config& wanted) {
   return nullptr;
 }
 
-bool HasPrimary(const Service& service) {
+bool HasPrimary(const discovery::Service& service) {
   const auto label = service.labels.find("QUORATE_PRIMARY_CHECK");
   return label != service.labels.end() && label->second == "true";
 }
 
 }  // namespace
 
-BuiltConfig BuildConfig(const Services& services, const Settings& settings,
-                        const CanListen& can_listen, const Holders& holders,
-                        const ClientSettings& clients) {
+BuiltConfig BuildConfig(const discovery::Services& services,
+                        const Settings& settings, const CanListen& can_listen,
+                        const Holders& holders, const ClientSettings& clients) {
   BuiltConfig built{.holders = holders};
   std::vector<VersionPort> ports;
   for (const auto& [id, service] : services) {
@@ -307,10 +308,6 @@ std::set<std::string> ProxiesToHandOver(const Config& wanted,
       names.insert(proxy.first);
   }
   return names;
-}
-
-std::vector<std::string> UpdateServers(const Config& wanted, Config& running) {
-  return UpdateServers(wanted, running, {});
 }
 
 std::vector<std::string> UpdateServers(const Config& wanted, Config& running,

@@ -13,11 +13,12 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "core/discovery/service.h"
+#include "core/discovery/services.h"
 #include "core/haproxy/claims.h"
 #include "core/haproxy/labels.h"
 #include "core/haproxy/port_options.h"
 #include "core/haproxy/problems.h"
-#include "core/haproxy/services.h"
 #include "core/haproxy/settings.h"
 #include "io/network.h"
 
@@ -50,8 +51,8 @@ struct ClientSettings {
   std::vector<std::string> trusted_proxies;
   // Listeners on all IPv4 addresses also take all IPv6 addresses.
   bool ipv6 = false;
-  // Render records this for WasUpgraded.
-  bool upgraded = false;
+  // Render saves this for ReadSavedConfig.
+  bool ipv6_is_opt_in = false;
   bool answers_health = false;  // See health.h.
   uint16_t hook_port = 0;       // See hook_port.h. With 0, no hook is served.
   // Further networks, whose proxies pass on what visitors send. Only the
@@ -62,9 +63,6 @@ struct ClientSettings {
     return !trusted_proxies.empty() || !edge_proxies.empty();
   }
 };
-
-// True if the load balancer that saved this text began with 3.1 or earlier.
-bool WasUpgraded(absl::string_view saved_config);
 
 using Config = std::map<std::string, Proxy>;  // By name: "shop_web_10000".
 
@@ -85,7 +83,7 @@ struct BuiltConfig {
 // A problem of one port, such as an address that `can_listen` refuses, affects
 // no other. `holders` are those of the previous result, and keep their claims.
 BuiltConfig BuildConfig(
-    const Services& services, const Settings& settings,
+    const discovery::Services& services, const Settings& settings,
     const std::function<absl::Status(const io::Endpoint&)>& can_listen,
     const Holders& holders = {}, const ClientSettings& clients = {});
 
@@ -100,13 +98,12 @@ bool HaveSameProxies(const Config& a, const Config& b);
 //
 // The runtime API cannot add a server as a template describes it, so a proxy
 // with templates gets new servers only from a reload.
-std::vector<std::string> UpdateServers(const Config& wanted, Config& running);
-
-// Updates the servers of all proxies except those named in `skipped`. A skipped
-// proxy still gets the servers of a proxy that replaces it under another name
-// and has the same rules.
-std::vector<std::string> UpdateServers(const Config& wanted, Config& running,
-                                       const std::set<std::string>& skipped);
+//
+// A proxy that is named in `skipped` gets only the servers of a proxy that
+// replaces it under another name and has the same rules.
+std::vector<std::string> UpdateServers(
+    const Config& wanted, Config& running,
+    const std::set<std::string>& skipped = {});
 
 // The running proxies with a port or a route that the next reload passes to
 // another proxy, or to other labels. Requests would fail, or reach the wrong
@@ -117,13 +114,8 @@ std::set<std::string> ProxiesToHandOver(const Config& wanted,
 size_t CountRetired(const Config& config);
 
 // The text of haproxy.cfg.
-std::string Render(const Config& config, const Settings& settings);
 std::string Render(const Config& config, const Settings& settings,
-                   const ClientSettings& clients);
-
-// Comments for haproxy.cfg that keep the holders through a restart.
-std::string RenderHolders(const Holders& holders);
-Holders ParseHolders(absl::string_view config);
+                   const ClientSettings& clients = {});
 
 // The end of the name of a frontend that is separate from its backend.
 inline constexpr char kFrontendSuffix[] = ".frontend";

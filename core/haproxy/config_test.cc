@@ -12,20 +12,24 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/discovery/service.h"
+#include "core/discovery/services.h"
+#include "core/haproxy/saved_config.h"
 
 namespace quorate::haproxy {
 namespace {
 
 using Labels = std::map<std::string, std::string>;
 
-Service App(Labels labels,
-            std::vector<ServicePort> ports = {{.number = 10000}}) {
+discovery::Service App(Labels labels,
+                       std::vector<discovery::ServicePort> ports = {
+                           {.number = 10000}}) {
   labels.emplace("HAPROXY_GROUP", "external");
   return {labels, ports};
 }
 
-BuiltConfig Build(const Services& services, const Settings& settings = {},
-                  const Holders& holders = {}) {
+BuiltConfig Build(const discovery::Services& services,
+                  const Settings& settings = {}, const Holders& holders = {}) {
   return BuildConfig(
       services, settings,
       [](const io::Endpoint& address) {
@@ -50,7 +54,7 @@ bool Has(const BuiltConfig& built, const std::string& text) {
 }
 
 TEST(ConfigTest, TheStatisticsYieldTheirPortIfTheyHaveAnother) {
-  const Services services = {{"/a", App({}, {{.number = 9090}})}};
+  const discovery::Services services = {{"/a", App({}, {{.number = 9090}})}};
   Settings settings = {.spare_stats_port = 5090};
   const BuiltConfig built = Build(services, settings);
   EXPECT_EQ(Log(built), "");
@@ -63,7 +67,8 @@ TEST(ConfigTest, TheStatisticsYieldTheirPortIfTheyHaveAnother) {
 }
 
 TEST(ServicesTest, OnlyServingEndpointsWithAnAddressAreServers) {
-  const auto services = ParseServices(R"({"services": [{"id": "/a", "ports": [
+  const auto services =
+      discovery::ParseServices(R"({"services": [{"id": "/a", "ports": [
       {"servicePort": 1, "protocol": "udp,tcp", "endpoints": [
         {"ip": "10.0.0.1", "port": 1, "state": "serving"},
         {"ip": "10.0.0.2", "port": 1, "state": "starting"},
@@ -74,20 +79,21 @@ TEST(ServicesTest, OnlyServingEndpointsWithAnAddressAreServers) {
   ASSERT_TRUE(services.ok());
   EXPECT_EQ(services->at("/a").ports.at(0).servers,
             (std::set<io::Endpoint>{{"10.0.0.1", 1}}));
-  EXPECT_FALSE(ParseServices(R"({"message": "no leader"})").ok());
+  EXPECT_FALSE(discovery::ParseServices(R"({"message": "no leader"})").ok());
 }
 
 // An app whose old version has the server 10.0.0.1, and its new one 10.0.0.2.
-Services Upgrading(const Labels& old, const Labels& next) {
-  Service service = App(next);
+discovery::Services Upgrading(const Labels& old, const Labels& next) {
+  discovery::Service service = App(next);
   service.versions = {
       App(old, {{.number = 10000, .servers = {{"10.0.0.1", 1}}}}),
       App(next, {{.number = 10000, .servers = {{"10.0.0.2", 1}}}})};
-  return ParseServices(EncodeServices({{"/a", service}})).value();
+  return discovery::ParseServices(discovery::EncodeServices({{"/a", service}}))
+      .value();
 }
 
 // Each claim, with the last digits of the servers that it leads to.
-std::string Destinations(const Services& services) {
+std::string Destinations(const discovery::Services& services) {
   std::map<std::string, std::string> digits;
   for (const auto& [name, proxy] : Build(services).config) {
     for (const std::string& claim : ClaimsOf(proxy.exposure)) {
@@ -99,12 +105,14 @@ std::string Destinations(const Services& services) {
 }
 
 TEST(VersionsTest, AVersionInDoubtKeepsOnlyTheRoutesThatNoOtherServes) {
-  Services services =
+  discovery::Services services =
       Upgrading({{"HAPROXY_0_VHOST", "a,b"}}, {{"HAPROXY_0_VHOST", "b"}});
-  std::vector<Service>& versions = services.at("/a").versions;
+  std::vector<discovery::Service>& versions = services.at("/a").versions;
   versions[0].in_doubt = true;
-  EXPECT_EQ(Destinations(ParseServices(EncodeServices(services)).value()),
-            "a/=1 b/=2 port 10000=2");
+  EXPECT_EQ(
+      Destinations(discovery::ParseServices(discovery::EncodeServices(services))
+                       .value()),
+      "a/=1 b/=2 port 10000=2");
   versions[1].in_doubt = true;
   EXPECT_EQ(Destinations(services), "a/=1 b/=12 port 10000=12");
 }
@@ -156,13 +164,14 @@ TEST(VersionsTest, ARenamedAppServesBeforeTheReloadUnlessItsRulesDiffer) {
 }
 
 TEST(ConfigTest, GroupsSelectPorts) {
-  const Services services = {{"/a/b", App({{"HAPROXY_1_GROUP", "internal"},
-                                           {"HAPROXY_2_ENABLED", "false"}},
-                                          {{.number = 1},
-                                           {.number = 2},
-                                           {.number = 3},
-                                           {.number = 4, .tcp = false}})},
-                             {"/plain", {.ports = {{.number = 5}}}}};
+  const discovery::Services services = {
+      {"/a/b",
+       App({{"HAPROXY_1_GROUP", "internal"}, {"HAPROXY_2_ENABLED", "false"}},
+           {{.number = 1},
+            {.number = 2},
+            {.number = 3},
+            {.number = 4, .tcp = false}})},
+      {"/plain", {.ports = {{.number = 5}}}}};
   EXPECT_EQ(Names(Build(services)), "a_b_1");
   EXPECT_EQ(Names(Build(services, {.groups = {"internal"}})), "a_b_2");
   EXPECT_EQ(Names(Build(services, {.groups = {"*"}})), "a_b_1 a_b_2 plain_5");
@@ -261,8 +270,8 @@ TEST(ConfigTest, AnEmptyHostIsNone) {
 
 TEST(ConfigTest, AnHttpHealthCheckSelectsHttpMode) {
   const auto is_http = [](const char* protocol, const Labels& labels = {}) {
-    const Service app =
-        App(labels, {{.number = 1, .check = HealthCheck{protocol}}});
+    const discovery::Service app =
+        App(labels, {{.number = 1, .check = discovery::HealthCheck{protocol}}});
     return ExposureOf(app, 0, {}).value().value().http;
   };
   EXPECT_TRUE(is_http("HTTP"));
@@ -291,9 +300,10 @@ TEST(ConfigTest, TheLowerIdWinsAConflictAndTheLongerPathARequest) {
 }
 
 TEST(ConfigTest, AServedAppKeepsItsClaimsThroughARestartAndABadLabel) {
-  const Service shop = App({{"HAPROXY_0_VHOST", "shop.test"}});
-  Services services = {{"/shop", shop}};
-  const Holders saved = ParseHolders(RenderHolders(Build(services).holders));
+  const discovery::Service shop = App({{"HAPROXY_0_VHOST", "shop.test"}});
+  discovery::Services services = {{"/shop", shop}};
+  const Holders saved =
+      ReadSavedConfig(RenderHolders(Build(services).holders)).holders;
   services["/new"] = shop;
   EXPECT_EQ(Names(Build(services)), "new_10000");
   EXPECT_EQ(Names(Build(services, {}, saved)), "shop_10000");
@@ -321,7 +331,7 @@ TEST(ConfigTest, OnlyARouteThatWasPlainStaysSoUntilItsCertificate) {
   Holders saved;
   const auto refuses = [&](const Labels& labels, const Settings& given = {}) {
     const BuiltConfig built = Build({{"/a", App(labels)}}, given, saved);
-    saved = ParseHolders(RenderHolders(built.holders));
+    saved = ReadSavedConfig(RenderHolders(built.holders)).holders;
     return absl::StrContains(Render(built.config, given), "if https_only");
   };
   EXPECT_TRUE(refuses(secure));
@@ -343,7 +353,7 @@ TEST(ConfigTest, OnlyARouteThatWasPlainStaysSoUntilItsCertificate) {
       refuses(with("HAPROXY_0_BASIC_AUTH", "u:$5$s$" + std::string(43, 'a'))));
 
   // Release 3.5 served such a site in plain HTTP, and saved only its holder.
-  saved = ParseHolders("# holder\ta.test/\t/a\n");
+  saved = ReadSavedConfig("# holder\ta.test/\t/a\n").holders;
   EXPECT_FALSE(refuses(secure));
 }
 
@@ -382,7 +392,7 @@ TEST(ConfigTest, TheAppsOfADeploymentGroupShareABackend) {
                 {"HAPROXY_0_PORT", "81"}},
                {{.number = service_port, .servers = std::move(servers)}});
   };
-  Services services = {
+  discovery::Services services = {
       {"/old", colour("2026-01-01", 1, {{"10.0.0.1", 1}, {"10.0.0.1", 2}})},
       {"/new", colour("2026-02-01", 2, {{"10.0.0.2", 1}})}};
   const auto servers = [&] {
@@ -400,8 +410,8 @@ TEST(ConfigTest, TheAppsOfADeploymentGroupShareABackend) {
 
 TEST(ConfigTest, ADeploymentGroupDropsNoAccessRule) {
   const std::string acl = "HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL";
-  const Service member = App({{"HAPROXY_DEPLOYMENT_GROUP", "web"}});
-  Services services = {{"/old", member}, {"/new", member}};
+  const discovery::Service member = App({{"HAPROXY_DEPLOYMENT_GROUP", "web"}});
+  discovery::Services services = {{"/old", member}, {"/new", member}};
   services["/old"].labels["HAPROXY_DEPLOYMENT_STARTED_AT"] = "2026-01-01";
   services["/old"].labels[acl] = "10.0.0.0/8";
   services["/new"].since = 1;
@@ -414,8 +424,8 @@ TEST(ConfigTest, ADeploymentGroupDropsNoAccessRule) {
 }
 
 TEST(ConfigTest, ADeploymentGroupDropsNoPassword) {
-  const Service member = App({{"HAPROXY_DEPLOYMENT_GROUP", "web"}});
-  Services services = {{"/old", member}, {"/new", member}};
+  const discovery::Service member = App({{"HAPROXY_DEPLOYMENT_GROUP", "web"}});
+  discovery::Services services = {{"/old", member}, {"/new", member}};
   services["/new"].since = 1;
   services["/new"].labels["HAPROXY_0_BASIC_AUTH"] =
       "u:$5$s$" + std::string(43, 'a');
@@ -424,21 +434,31 @@ TEST(ConfigTest, ADeploymentGroupDropsNoPassword) {
   EXPECT_TRUE(absl::StrContains(Log(built), "its passwords"));
 }
 
+TEST(ConfigTest, Ipv6StaysOptInThroughRestarts) {
+  EXPECT_FALSE(ReadSavedConfig("").ipv6_is_opt_in);
+  EXPECT_TRUE(ReadSavedConfig("global\n").ipv6_is_opt_in);
+  for (const bool is_opt_in : {false, true}) {
+    const std::string text = Render({}, {}, {.ipv6_is_opt_in = is_opt_in});
+    EXPECT_EQ(ReadSavedConfig(text).ipv6_is_opt_in, is_opt_in);
+  }
+}
+
 TEST(ConfigTest, AnAppThatTheFirstReleaseServedKeepsItsClaims) {
-  const Holders saved = ParseHolders(R"(
+  const Holders saved = ReadSavedConfig(R"(
 frontend virtual_hosts
   use_backend z_api_2 if { var(txn.host) -m str a.test } { path_beg /v1 }
   use_backend shop_10000 if { var(txn.host) -m str a.test b.test }
 
 listen shop_10000
   bind 0.0.0.0:10000
-)");
+)")
+                            .holders;
   EXPECT_EQ(saved, (Holders{{"a.test/v1", {"/z/api"}},
                             {"a.test/", {"/shop"}},
                             {"b.test/", {"/shop"}},
                             {"port 10000", {"/shop"}}}));
   // That release did not serve an app with an unknown label.
-  const Services services = {
+  const discovery::Services services = {
       {"/a", App({{"HAPROXY_0_VHOST", "a.test"}, {"HAPROXY_0_STICKEY", "1"}})},
       {"/shop", App({{"HAPROXY_0_VHOST", "a.test"}})}};
   EXPECT_EQ(Names(Build(services, {}, saved)), "shop_10000");
@@ -505,11 +525,13 @@ TEST(ConfigTest, ServersAreAddedBeforeOthersAreRetired) {
 }
 
 TEST(ConfigTest, OnlyTheTcpPortsOfAServiceHaveFallbacks) {
-  Service app = App({}, {{.number = 21, .servers = {{"10.0.0.1", 1}}}});
+  discovery::Service app =
+      App({}, {{.number = 21, .servers = {{"10.0.0.1", 1}}}});
   EXPECT_FALSE(Has(Build({{"/a", app}}), "backup"));
   app.gets_every_client = true;
   BuiltConfig built =
-      Build(ParseServices(EncodeServices({{"/a", app}})).value());
+      Build(discovery::ParseServices(discovery::EncodeServices({{"/a", app}}))
+                .value());
   EXPECT_TRUE(Has(built, "server 10.0.0.1_1 10.0.0.1:1 check inter 2s"));
   EXPECT_TRUE(Has(built, "server 10.0.0.1_1.fallback 10.0.0.1:1 backup\n"));
   EXPECT_EQ(absl::StrJoin(UpdateServers({}, built.config), "; "),
@@ -519,8 +541,8 @@ TEST(ConfigTest, OnlyTheTcpPortsOfAServiceHaveFallbacks) {
   EXPECT_FALSE(Has(Build({{"/a", app}}), "backup"));
 }
 
-TEST(ConfigTest, AProblemHasTheSameCauseWithAndWithoutItsCode) {
-  const Services site = {
+TEST(ConfigTest, AProblemIsReportedWithTheCodeOfItsCause) {
+  const discovery::Services site = {
       {"/a", App({{"HAPROXY_0_VHOST", "a.test"},
                   {"HAPROXY_0_REDIRECT_TO_HTTPS", "true"}})}};
   for (const auto& [cause, built] : std::map<Cause, BuiltConfig>{
@@ -528,10 +550,9 @@ TEST(ConfigTest, AProblemHasTheSameCauseWithAndWithoutItsCode) {
            {Cause::kNoHttpPort, Build(site, {.http_port = 0})},
            {Cause::kNoHttps, Build(site)}}) {
     EXPECT_EQ(built.causes, (Causes{{Log(built), cause}}));
-    EXPECT_EQ(ReportedCause(CodeOf(cause), ""), cause);
-    EXPECT_EQ(ReportedCause("unknown", AsSentence(Log(built))), Cause::kOther);
-    EXPECT_EQ(ReportedCause("", AsSentence(Log(built))), cause);
+    EXPECT_EQ(ReportedCause(CodeOf(cause)), cause);
   }
+  EXPECT_EQ(ReportedCause("unknown"), Cause::kOther);
 }
 
 }  // namespace

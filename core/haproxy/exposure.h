@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "core/haproxy/service.h"
+#include "core/discovery/service.h"
 #include "io/network.h"
 
 namespace quorate::haproxy {
@@ -33,7 +33,8 @@ struct Exposure {
   std::set<std::string> lost_routes;
   // Configuration text, by the label's name after "HAPROXY_n_".
   std::map<std::string, std::string> templates;
-  std::optional<HealthCheck> check;  // Set only if there are templates.
+  std::optional<discovery::HealthCheck>
+      check;  // Set only if there are templates.
   // The virtual hosts for which the label ACME asks for certificates.
   std::set<std::string> certified_hosts = {};
   bool operator==(const Exposure&) const = default;

@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
+#include "core/discovery/service.h"
 
 namespace quorate::haproxy {
 namespace {
@@ -16,7 +17,7 @@ class HttpsPortTest : public testing::Test, private Haproxy {
  protected:
   void Put(const std::string& id,
            const std::map<std::string, std::string>& labels) {
-    Service& service =
+    discovery::Service& service =
         services_[id] = {{{"HAPROXY_GROUP", "external"}}, {{.number = 10000}}};
     for (const auto& [key, value] : labels)
       service.labels["HAPROXY_0_" + key] = value;
@@ -37,7 +38,7 @@ class HttpsPortTest : public testing::Test, private Haproxy {
                              text);
   }
 
-  Services services_;
+  discovery::Services services_;
   Settings settings_;
   int taken_ = 0;  // Another program has this port.
   HttpsPort port_{.available = {"1", "proof", {"a.test"}, {"a.test"}, "/c"}};

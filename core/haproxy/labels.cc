@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/discovery/service.h"
 #include "core/haproxy/problems.h"
 #include "core/haproxy/templates.h"
 
@@ -56,9 +57,9 @@ bool ApplySettings(const Settings& settings, PortRequest& port) {
   return true;
 }
 
-absl::StatusOr<std::optional<Exposure>> ExposureOf(const Service& service,
-                                                   size_t port_index,
-                                                   const Settings& settings) {
+absl::StatusOr<std::optional<Exposure>> ExposureOf(
+    const discovery::Service& service, size_t port_index,
+    const Settings& settings) {
   for (PortRequest& port : ReadLabels("the app", service).ports) {
     if (port.index != port_index || !ApplySettings(settings, port)) continue;
     if (!port.refused) return std::optional(std::move(port.exposure));

@@ -7,9 +7,10 @@
 #include <optional>
 
 #include "absl/status/statusor.h"
+#include "core/discovery/service.h"
+#include "core/discovery/services.h"
 #include "core/haproxy/exposure.h"
 #include "core/haproxy/port_request.h"
-#include "core/haproxy/services.h"
 #include "core/haproxy/settings.h"
 
 namespace quorate::haproxy {
@@ -20,9 +21,9 @@ bool ApplySettings(const Settings& settings, PortRequest& port);
 
 // No value if the port is in another group, is disabled, or is not TCP.
 // InvalidArgument if the port is refused.
-absl::StatusOr<std::optional<Exposure>> ExposureOf(const Service& service,
-                                                   size_t port_index,
-                                                   const Settings& settings);
+absl::StatusOr<std::optional<Exposure>> ExposureOf(
+    const discovery::Service& service, size_t port_index,
+    const Settings& settings);
 
 }  // namespace quorate::haproxy
 

@@ -55,13 +55,14 @@ void NoteUnserved(const std::vector<const PortRequest*>& ports,
 
 }  // namespace
 
-std::map<std::string, std::vector<std::string>> Lint(const Services& services) {
+std::map<std::string, std::vector<std::string>> Lint(
+    const discovery::Services& services) {
   std::set<std::string> unserved;
   return Lint(services, unserved);
 }
 
 std::map<std::string, std::vector<std::string>> Lint(
-    const Services& services, std::set<std::string>& unserved) {
+    const discovery::Services& services, std::set<std::string>& unserved) {
   Problems problems;
   std::vector<PortRequest> ports;
   for (const auto& [id, service] : services) {
@@ -105,7 +106,7 @@ std::map<std::string, std::vector<std::string>> Lint(
 }
 
 std::map<std::string, std::vector<std::string>> WorstProblems(
-    const Services& services, const Problems& problems) {
+    const discovery::Services& services, const Problems& problems) {
   std::map<std::string, std::vector<std::string>> sentences;
   for (const auto& [id, of_app] : problems) {
     std::set<std::string> ignored;
@@ -121,7 +122,7 @@ std::map<std::string, std::vector<std::string>> WorstProblems(
   return sentences;
 }
 
-std::set<std::string> ClaimsOf(const Service& service) {
+std::set<std::string> ClaimsOf(const discovery::Service& service) {
   std::set<std::string> claims;
   for (const PortRequest& port : ReadLabels("", service).ports) {
     claims.merge(ClaimsOf(port.exposure));

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "core/discovery/service.h"
 #include "core/haproxy/problems.h"
-#include "core/haproxy/service.h"
 
 namespace quorate::haproxy {
 
@@ -22,21 +22,22 @@ inline constexpr size_t kMaxProblemsPerApp = 20;
 //
 // It reads `labels` and `since` of each service, and `number` and `tcp` of each
 // port. Apps without a HAPROXY_* label may be left out.
-std::map<std::string, std::vector<std::string>> Lint(const Services& services);
+std::map<std::string, std::vector<std::string>> Lint(
+    const discovery::Services& services);
 // Also adds to `unserved` each app with a port or a route that gets no
 // requests, whatever the flags of the load balancers are.
 std::map<std::string, std::vector<std::string>> Lint(
-    const Services& services, std::set<std::string>& unserved);
+    const discovery::Services& services, std::set<std::string>& unserved);
 
 // At most kMaxProblemsPerApp sentences for each app. Those about ignored labels
 // come last.
 std::map<std::string, std::vector<std::string>> WorstProblems(
-    const Services& services, const Problems& problems);
+    const discovery::Services& services, const Problems& problems);
 
 // The ports ("port 10000") and routes ("shop.example.com/api") that the app
 // asks for. Service::since should advance only with a change that adds one, or
 // else an app would lose a conflict by being updated.
-std::set<std::string> ClaimsOf(const Service& service);
+std::set<std::string> ClaimsOf(const discovery::Service& service);
 
 }  // namespace quorate::haproxy
 

@@ -10,12 +10,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/discovery/service.h"
 
 namespace quorate::haproxy {
 namespace {
 
-Service InGroup(const char* group, int port, int since,
-                std::map<std::string, std::string> labels = {}) {
+discovery::Service InGroup(const char* group, int port, int since,
+                           std::map<std::string, std::string> labels = {}) {
   labels.emplace("HAPROXY_GROUP", group);
   return {labels, {{.number = port}}, since};
 }
@@ -87,7 +88,7 @@ TEST(LintTest, TheLabelsThatAreCopiedToEachPortHaveLimits) {
 }
 
 TEST(LintTest, TheProblemsOfAnAppAreFewAndBeginWithTheWorst) {
-  Service app = InGroup("external", 1, 0);
+  discovery::Service app = InGroup("external", 1, 0);
   for (int i = 0; i < 5000; ++i) app.labels[absl::StrCat("HAPROXY_X", i)] = "";
   const std::vector<std::string> problems = Lint({{"/a", app}}).at("/a");
   ASSERT_EQ(problems.size(), kMaxProblemsPerApp);

@@ -317,7 +317,7 @@ void CheckOptionLabels(PortLabels& labels, PortRequest& port) {
   }
 }
 
-void ReadMode(PortLabels& labels, const ServicePort& declared,
+void ReadMode(PortLabels& labels, const discovery::ServicePort& declared,
               PortRequest& port) {
   Exposure& exposure = port.exposure;
   const auto is_algorithm = [](absl::string_view text) {
@@ -353,7 +353,7 @@ void ReadMode(PortLabels& labels, const ServicePort& declared,
 
 // Returns false if the port is disabled.
 bool ReadPort(const LabelValues& values, PortRequest& port) {
-  const ServicePort& declared = port.service->ports[port.index];
+  const discovery::ServicePort& declared = port.service->ports[port.index];
   PortLabels labels(values, port);
   if (!labels.Flag("ENABLED", IfInvalid::kRefusePort,
                    !labels.Has("ENABLED") || !labels.Text("ENABLED").empty())) {
@@ -477,12 +477,13 @@ DeploymentLabels ReadDeployment(const std::string& id, SortedLabels& sorted) {
 
 }  // namespace
 
-AppRequest ReadLabels(const std::string& id, const Service& service) {
+AppRequest ReadLabels(const std::string& id,
+                      const discovery::Service& service) {
   std::set<std::string> ignored;
   return ReadLabels(id, service, ignored);
 }
 
-AppRequest ReadLabels(const std::string& id, const Service& service,
+AppRequest ReadLabels(const std::string& id, const discovery::Service& service,
                       std::set<std::string>& ignored) {
   SortedLabels sorted;
   for (const auto& [name, value] : service.labels) {

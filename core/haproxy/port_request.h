@@ -17,8 +17,8 @@
 #include <string>
 #include <vector>
 
+#include "core/discovery/service.h"
 #include "core/haproxy/exposure.h"
-#include "core/haproxy/service.h"
 
 namespace quorate::haproxy {
 
@@ -33,7 +33,7 @@ struct DeploymentLabels {
 struct PortRequest {
   std::string id;
   size_t index = 0;
-  const Service* service = nullptr;
+  const discovery::Service* service = nullptr;
   std::set<std::string> groups;
   DeploymentLabels deployment;
   // `bind.ip` is empty unless a label sets it.
@@ -53,9 +53,9 @@ struct AppRequest {
 };
 
 // The result points to `service`.
-AppRequest ReadLabels(const std::string& id, const Service& service);
+AppRequest ReadLabels(const std::string& id, const discovery::Service& service);
 // Also adds to `ignored` the problems that only make it ignore a label.
-AppRequest ReadLabels(const std::string& id, const Service& service,
+AppRequest ReadLabels(const std::string& id, const discovery::Service& service,
                       std::set<std::string>& ignored);
 
 // Whether a certificate can be ordered for `host`, which is in lower case.

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "core/discovery/service.h"
 #include "core/json/writer.h"
 
 namespace quorate::haproxy {
@@ -19,10 +20,10 @@ constexpr io::Duration kPausePerProbe = std::chrono::milliseconds(2);
 
 // The servers of the versions that get no request while older ones serve; see
 // versions.h. Marathon stops the older ones only after a probe of these.
-std::set<io::Endpoint> WithheldServers(const Service& service,
+std::set<io::Endpoint> WithheldServers(const discovery::Service& service,
                                        const std::set<io::Endpoint>& used) {
   std::set<io::Endpoint> withheld;
-  for (const Service& version : service.versions) {
+  for (const discovery::Service& version : service.versions) {
     std::set<io::Endpoint> own;
     for (const auto& port : version.ports)
       own.insert(port.servers.begin(), port.servers.end());
@@ -44,7 +45,8 @@ bool Prober::App::IsUnreached() const {
   return has_failed;
 }
 
-void Prober::OnSettled(const Services& services, const Config& config) {
+void Prober::OnSettled(const discovery::Services& services,
+                       const Config& config) {
   std::map<std::string, std::set<io::Endpoint>> wanted;
   probe_count_ = 0;
   for (const auto& [name, proxy] : config) {

@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 
+#include "core/discovery/service.h"
 #include "core/haproxy/config.h"
 #include "core/haproxy/reporter.h"
 #include "io/clock.h"
@@ -30,7 +31,7 @@ class Prober {
       : clock_(clock), network_(network), reporter_(reporter) {}
 
   // HAProxy runs with `config`, which was built from `services`.
-  void OnSettled(const Services& services, const Config& config);
+  void OnSettled(const discovery::Services& services, const Config& config);
 
  private:
   struct Probe {

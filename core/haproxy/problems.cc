@@ -1,12 +1,9 @@
 #include "core/haproxy/problems.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 
 namespace quorate::haproxy {
 namespace {
@@ -17,19 +14,6 @@ constexpr std::pair<Cause, const char*> kCauseCodes[] = {
     {Cause::kNoHttps, "no-https"},
     {Cause::kReloadFailed, "reload-failed"}};
 
-Cause CauseInOlderRelease(absl::string_view sentence) {
-  if (!absl::ConsumePrefix(&sentence, "The load balancer is not "))
-    return Cause::kOther;
-  if (absl::StartsWith(sentence, "applying the labels "))
-    return Cause::kReloadFailed;
-  if (absl::StartsWith(sentence, "serving the virtual hosts "))
-    return absl::StrContains(sentence, "without --http_port")
-               ? Cause::kNoHttpPort
-               : Cause::kNoHttps;
-  return absl::StrContains(sentence, "; free that port") ? Cause::kPortTaken
-                                                         : Cause::kOther;
-}
-
 }  // namespace
 
 const char* CodeOf(Cause cause) {
@@ -39,11 +23,11 @@ const char* CodeOf(Cause cause) {
   return "other";
 }
 
-Cause ReportedCause(absl::string_view code, absl::string_view sentence) {
+Cause ReportedCause(absl::string_view code) {
   for (const auto& [cause, each] : kCauseCodes) {
     if (each == code) return cause;
   }
-  return code.empty() ? CauseInOlderRelease(sentence) : Cause::kOther;
+  return Cause::kOther;
 }
 
 bool BreaksRoute(Cause cause) {
@@ -67,33 +51,6 @@ std::string NotServing(absl::string_view id, size_t index,
 
 std::string AsSentence(absl::string_view line) {
   return absl::StrCat("The load balancer is ", line, ".");
-}
-
-// These three remain only for programs that were written against release 3.3.
-std::map<std::string, std::vector<std::string>> AsSentences(
-    const Problems& problems, size_t limit) {
-  std::map<std::string, std::vector<std::string>> sentences;
-  for (const auto& [id, of_app] : problems) {
-    std::vector<std::string> lines(of_app.begin(), of_app.end());
-    std::ranges::stable_partition(lines, [](const std::string& line) {
-      return line.starts_with("not ");
-    });
-    lines.resize(std::min(lines.size(), limit));
-    for (const std::string& line : lines) {
-      sentences[id].push_back(AsSentence(line));
-    }
-  }
-  return sentences;
-}
-
-bool LeavesUnserved(absl::string_view sentence) {
-  return absl::StartsWith(sentence, "The load balancer is not serving ") &&
-         !absl::StrContains(sentence, " unless it runs with ") &&
-         !absl::StrContains(sentence, ": it has no TCP port");
-}
-
-bool FailsDeployment(absl::string_view sentence) {
-  return BreaksRoute(CauseInOlderRelease(sentence));
 }
 
 }  // namespace quorate::haproxy

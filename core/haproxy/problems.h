@@ -7,7 +7,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "absl/strings/string_view.h"
 
@@ -30,9 +29,8 @@ using Causes = std::map<std::string, Cause>;
 
 // The name in a load balancer's report, such as "port-taken".
 const char* CodeOf(Cause cause);
-// The cause of a reported problem. Releases up to 3.3 send no `code`; only then
-// do the words of `sentence` decide.
-Cause ReportedCause(absl::string_view code, absl::string_view sentence);
+// The inverse of CodeOf. An unknown code is Cause::kOther.
+Cause ReportedCause(absl::string_view code);
 
 // Whether requests fail, and will until the labels or the load balancer are
 // changed. A taken port is not such a case: it is served as soon as it is free.
@@ -50,16 +48,6 @@ std::string NotServing(absl::string_view id, size_t index,
 
 // Rewords a problem for a reader outside the load balancer.
 std::string AsSentence(absl::string_view line);
-// Each app keeps at most `limit`, beginning with those that leave something
-// unserved.
-std::map<std::string, std::vector<std::string>> AsSentences(
-    const Problems& problems, size_t limit);
-
-// Whether one of those sentences says that a port or a route gets no requests,
-// whatever the flags of the load balancer are. Lint tells this as data.
-bool LeavesUnserved(absl::string_view sentence);
-// BreaksRoute, for a sentence that comes without its cause.
-bool FailsDeployment(absl::string_view sentence);
 
 }  // namespace quorate::haproxy
 

@@ -5,17 +5,15 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/escaping.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
 #include "core/haproxy/config.h"
 #include "core/haproxy/first_certificate.h"
 #include "core/haproxy/health.h"
 #include "core/haproxy/http_rules.h"
+#include "core/haproxy/saved_config.h"
 #include "core/haproxy/syntax.h"
 #include "core/haproxy/templates.h"
 #include "core/overlay/public_address.h"
@@ -54,8 +52,6 @@ constexpr char kSetHost[] =
     R"('req.hdr(host),regsub(":[^]]*$",""),rtrim(.),lower')";
 
 constexpr char kOfferHttp2[] = " alpn h2,http/1.1";
-constexpr char kNotUpgraded[] = "# First started after release 3.1.\n";
-constexpr char kHolderComment[] = "# holder\t";
 
 // ApplySettings has refused any template that cannot be expanded.
 std::vector<std::string> LinesOf(const std::string& key,
@@ -488,50 +484,14 @@ void RenderProxy(const std::string& name, const Proxy& proxy,
   if (proxy.options.gets_every_client) RenderForEveryClient(proxy, text);
 }
 
-// The first release wrote no holders. Its proxies are named "<id>_<port>", with
-// '_' for each '/', and no valid id contains '_'.
-Holders InferHolders(absl::string_view config) {
-  // The positions in "use_backend NAME if { var(txn.host) -m str HOST... }".
-  constexpr size_t kName = 1;
-  constexpr size_t kFirstHost = 7;
-  Holders holders;
-  for (absl::string_view line : absl::StrSplit(config, '\n')) {
-    const std::vector<std::string> words =
-        absl::StrSplit(line, ' ', absl::SkipEmpty());
-    if (words.size() <= kName) continue;
-    const std::string& name = words[kName];
-    const size_t end = name.rfind('_');
-    const std::string id =
-        "/" + absl::StrReplaceAll(name.substr(0, end), {{"_", "/"}});
-    if (words.front() == "listen") {
-      holders["port " + name.substr(end + 1)].insert(id);
-    }
-    if (words.front() != "use_backend") continue;
-    const std::string& last = words[words.size() - 2];
-    const std::string path = last.starts_with('/') ? last : "/";
-    for (size_t i = kFirstHost; i < words.size() && words[i] != "}"; ++i) {
-      holders[words[i] + path].insert(id);
-    }
-  }
-  return holders;
-}
-
 }  // namespace
-
-bool WasUpgraded(absl::string_view saved_config) {
-  return !saved_config.empty() &&
-         !absl::StrContains(saved_config, kNotUpgraded);
-}
-
-std::string Render(const Config& config, const Settings& settings) {
-  return Render(config, settings, {});
-}
 
 std::string Render(const Config& config, const Settings& settings,
                    const ClientSettings& clients) {
   std::string text =
       "# Written by marathon-haproxy, which overwrites any change.\n";
-  absl::StrAppend(&text, clients.upgraded ? "" : kNotUpgraded, "\nglobal\n");
+  absl::StrAppend(&text, clients.ipv6_is_opt_in ? "" : kIpv6ByDefaultComment,
+                  "\nglobal\n");
   Line(text, "maxconn ", settings.max_connections);
   Line(text, "no strict-limits");
   // Otherwise another HAProxy could take a share of a port's connections.
@@ -572,29 +532,6 @@ std::string Render(const Config& config, const Settings& settings,
   if (settings.hands_over) RenderSuccession(config, settings, text);
   if (clients.hook_port != 0) RenderHooksBackend(clients.hook_port, text);
   return text;
-}
-
-std::string RenderHolders(const Holders& holders) {
-  std::string text = "\n";
-  for (const auto& [claim, ids] : holders) {
-    for (const std::string& id : ids) {
-      absl::StrAppend(&text, kHolderComment, claim, "\t", absl::CHexEscape(id),
-                      "\n");
-    }
-  }
-  return text;
-}
-
-Holders ParseHolders(absl::string_view config) {
-  Holders holders;
-  for (absl::string_view line : absl::StrSplit(config, '\n')) {
-    if (!absl::ConsumePrefix(&line, kHolderComment)) continue;
-    const std::pair<std::string, std::string> fields =
-        absl::StrSplit(line, '\t');
-    std::string id;
-    if (absl::CUnescape(fields.second, &id)) holders[fields.first].insert(id);
-  }
-  return holders.empty() ? InferHolders(config) : holders;
 }
 
 }  // namespace quorate::haproxy

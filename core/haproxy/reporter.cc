@@ -19,22 +19,14 @@ constexpr io::Duration kProbeReportInterval = std::chrono::seconds(1);
 
 }  // namespace
 
-Reporter::Reporter(io::Clock& clock, Watcher& watcher, const std::string& name)
+Reporter::Reporter(io::Clock& clock, discovery::Watcher& watcher,
+                   const std::string& name)
     : clock_(clock),
       watcher_(watcher),
       target_("/v2/quorate/balancers/" + http::PercentEncode(name)) {}
 
-void Reporter::Update(const Services& services, const Problems& problems) {
-  Causes causes;
-  for (const auto& [id, lines] : problems) {
-    for (const std::string& line : lines)
-      causes[line] = ReportedCause("", AsSentence(line));
-  }
-  Update(services, problems, causes);
-}
-
-void Reporter::Update(const Services& services, const Problems& problems,
-                      const Causes& causes) {
+void Reporter::Update(const discovery::Services& services,
+                      const Problems& problems, const Causes& causes) {
   Causes by_sentence;
   for (const auto& [line, cause] : causes)
     by_sentence[AsSentence(line)] = cause;
@@ -60,7 +52,7 @@ void Reporter::Update(const Services& services, const Problems& problems,
   SendSoon();
 }
 
-void Reporter::OnSettled(const Services& services) {
+void Reporter::OnSettled(const discovery::Services& services) {
   std::set<std::string> dropped;
   std::map<std::string, std::string> loaded;
   for (const auto& [id, service] : services) {

@@ -16,9 +16,9 @@
 #include <string>
 #include <vector>
 
+#include "core/discovery/service.h"
+#include "core/discovery/watcher.h"
 #include "core/haproxy/problems.h"
-#include "core/haproxy/service.h"
-#include "core/haproxy/watcher.h"
 #include "io/clock.h"
 #include "io/transport/transport.h"
 
@@ -35,17 +35,16 @@ class Reporter {
   static constexpr size_t kMaxHookCalls = 1000;
 
   // `watcher` outlives the reporter. Nothing is sent until the first Update.
-  Reporter(io::Clock& clock, Watcher& watcher, const std::string& name);
+  Reporter(io::Clock& clock, discovery::Watcher& watcher,
+           const std::string& name);
 
   // Leaves out the problems that Marathon finds in `services` by itself.
   // An app for which a reload has failed no longer counts as loaded.
-  void Update(const Services& services, const Problems& problems,
+  void Update(const discovery::Services& services, const Problems& problems,
               const Causes& causes);
-  // Takes the causes from the words, as Marathon does for release 3.3.
-  void Update(const Services& services, const Problems& problems);
 
   // HAProxy has exactly the servers of `services`.
-  void OnSettled(const Services& services);
+  void OnSettled(const discovery::Services& services);
 
   // `probes` is the Prober's JSON object, or empty. A deployment fails only on
   // current reports, so one that `holds_deployment` is repeated every second.
@@ -78,7 +77,7 @@ class Reporter {
   void OnAccepted(uint64_t last_hook_call);
 
   io::Clock& clock_;
-  Watcher& watcher_;
+  discovery::Watcher& watcher_;
   const std::string target_;
   std::optional<std::string> body_;  // The problems, as a JSON array.
   std::string address_;

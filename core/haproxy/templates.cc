@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/discovery/service.h"
 #include "core/haproxy/problems.h"
 #include "core/haproxy/syntax.h"
 #include "io/status_macros.h"
@@ -55,7 +56,7 @@ std::string CertificateOption(const Exposure& exposure) {
 }
 
 std::optional<std::string> CheckValue(absl::string_view name,
-                                      const HealthCheck& check) {
+                                      const discovery::HealthCheck& check) {
   if (name == "Protocol") return check.protocol;
   if (name == "Path") return check.path.empty() ? "/" : check.path;
   if (name == "TimeoutSeconds") return absl::StrCat(check.timeout_seconds);
@@ -87,7 +88,7 @@ std::optional<std::string> ValueOf(absl::string_view name,
   const Exposure& exposure = context.exposure;
   if (key == "BACKEND_SERVER_OPTIONS") return ServerValue(name, context);
   if (absl::ConsumePrefix(&name, "healthCheck")) {
-    return CheckValue(name, exposure.check.value_or(HealthCheck()));
+    return CheckValue(name, exposure.check.value_or(discovery::HealthCheck()));
   }
   if (name == "backend") return context.name;
   if (name == "mode") return exposure.http ? "http" : "tcp";

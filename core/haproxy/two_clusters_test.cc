@@ -5,17 +5,19 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/discovery/original_apps.h"
+#include "core/discovery/service.h"
 #include "core/haproxy/cluster_union.h"
 #include "core/haproxy/config.h"
-#include "core/haproxy/original_apps.h"
 
 namespace quorate::haproxy {
 namespace {
 
 // "10000=a:1,b:2 10001=c:3".
-std::string PortsAsText(const Service& service) {
+std::string PortsAsText(const discovery::Service& service) {
   return absl::StrJoin(
-      service.ports, " ", [](std::string* out, const ServicePort& port) {
+      service.ports, " ",
+      [](std::string* out, const discovery::ServicePort& port) {
         absl::StrAppend(out, port.number, "=",
                         absl::StrJoin(port.servers, ",",
                                       [](std::string* out, const auto& server) {
@@ -24,8 +26,9 @@ std::string PortsAsText(const Service& service) {
       });
 }
 
-Service ReadOriginal(absl::string_view fields, std::set<std::string>& serving) {
-  return ParseOriginalApps(
+discovery::Service ReadOriginal(absl::string_view fields,
+                                std::set<std::string>& serving) {
+  return discovery::ParseOriginalApps(
              absl::StrCat(R"({"apps":[{"id":"/a",)", fields, "}]}"), serving)
       .value()
       .at("/a");
@@ -51,14 +54,15 @@ TEST(OriginalAppsTest, ReadsThePortsOfEachVersionAndNetwork) {
       {"containerPort":8,"servicePort":80},
       {"containerPort":9,"hostPort":0,"servicePort":81}]})"),
             "80=9.0.0.2:8 81=h:31000");
-  EXPECT_FALSE(ParseOriginalApps(R"({"message":"no"})", serving).ok());
+  EXPECT_FALSE(
+      discovery::ParseOriginalApps(R"({"message":"no"})", serving).ok());
 }
 
 TEST(OriginalAppsTest, ATaskServesFromItsFirstSuccessToItsFirstFailure) {
   std::set<std::string> serving;
   const auto serves = [&](absl::string_view results,
                           absl::string_view readiness = "") {
-    const Service service = ReadOriginal(
+    const discovery::Service service = ReadOriginal(
         absl::StrCat(R"("portDefinitions":[{"port":80}],
             "healthChecks":[{"protocol":"HTTP","path":"/up"}],
             "readinessCheckResults":[)",
@@ -88,26 +92,29 @@ TEST(OriginalAppsTest, ReadsMoreThanAMillionValues) {
                     args, "]}");
   }
   std::set<std::string> serving;
-  EXPECT_EQ(ParseOriginalApps(body + "]}", serving).value().size(), 1000);
-  EXPECT_TRUE(ParseOriginalApps(R"({"apps":[]})", serving).value().empty());
+  EXPECT_EQ(discovery::ParseOriginalApps(body + "]}", serving).value().size(),
+            1000);
+  EXPECT_TRUE(
+      discovery::ParseOriginalApps(R"({"apps":[]})", serving).value().empty());
 }
 
-Services OneApp(const std::string& host, const std::string& ip) {
-  return {{"/a",
-           {.labels = {{"HAPROXY_0_VHOST", host}},
-            .ports = {{.number = 80,
-                       .servers = {{ip, 1}},
-                       .check = HealthCheck{"HTTP", "/\n", 1, 2, 3, 4}}},
-            .since = 5}}};
+discovery::Services OneApp(const std::string& host, const std::string& ip) {
+  return {
+      {"/a",
+       {.labels = {{"HAPROXY_0_VHOST", host}},
+        .ports = {{.number = 80,
+                   .servers = {{ip, 1}},
+                   .check = discovery::HealthCheck{"HTTP", "/\n", 1, 2, 3, 4}}},
+        .since = 5}}};
 }
 
 TEST(ClusterUnionTest, AnAppHasTheCurrentLabelsAndTheServersOfBoth) {
   ClusterUnion clusters("");
-  Services old = OneApp("old", "10.0.0.1");
+  discovery::Services old = OneApp("old", "10.0.0.1");
   old["/a"].ports.insert(old["/a"].ports.begin(),
                          {.number = 79, .servers = {{"10.0.0.1", 2}}});
   EXPECT_EQ(*clusters.Update(ClusterUnion::kOld, old), old);
-  const Service& both =
+  const discovery::Service& both =
       clusters.Update(ClusterUnion::kCurrent, OneApp("new", "10.0.0.2"))
           ->at("/a");
   EXPECT_EQ(PortsAsText(both), "80=10.0.0.1:1,10.0.0.2:1");
@@ -115,7 +122,7 @@ TEST(ClusterUnionTest, AnAppHasTheCurrentLabelsAndTheServersOfBoth) {
 }
 
 TEST(ClusterUnionTest, ASilentClusterIsRestoredFromTheComments) {
-  const Services old = OneApp("x\n  server injected", "10.0.0.1");
+  const discovery::Services old = OneApp("x\n  server injected", "10.0.0.1");
   ClusterUnion before("");
   before.Update(ClusterUnion::kOld, old);
   EXPECT_EQ(before.Comments().find("\n "), std::string::npos);

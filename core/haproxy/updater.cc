@@ -8,6 +8,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/discovery/service.h"
+#include "core/haproxy/saved_config.h"
 
 namespace quorate::haproxy {
 namespace {
@@ -37,12 +39,12 @@ Updater::Updater(io::Clock& clock, Haproxy& haproxy, Settings settings)
       templates_(haproxy, settings_, [this] { Step(); }) {}
 
 void Updater::RestoreHolders(absl::string_view saved_config) {
-  holders_ = ParseHolders(saved_config);
+  holders_ = ReadSavedConfig(saved_config).holders;
   templates_.Restore(saved_config);
   https_.open = absl::StrContains(saved_config, "\n  crt-base ");
 }
 
-void Updater::Update(const Services& services) {
+void Updater::Update(const discovery::Services& services) {
   services_ = &services;
   if (comments) SaveLater();
   Step();

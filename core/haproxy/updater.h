@@ -16,10 +16,11 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/discovery/service.h"
+#include "core/discovery/services.h"
 #include "core/haproxy/config.h"
 #include "core/haproxy/haproxy.h"
 #include "core/haproxy/https_port.h"
-#include "core/haproxy/services.h"
 #include "core/haproxy/settings.h"
 #include "core/haproxy/template_checks.h"
 #include "io/clock.h"
@@ -45,19 +46,19 @@ class Updater {
   void RestoreHolders(absl::string_view saved_config);
 
   // Called after the first Update, and whenever the problems change.
-  std::function<void(const Services&, const Problems&)> on_problems;
+  std::function<void(const discovery::Services&, const Problems&)> on_problems;
   // The causes of those problems.
   const Causes& causes() const { return causes_; }
 
   // Called whenever HAProxy is found to have all of the latest Update.
-  std::function<void(const Services&)> on_settled;
+  std::function<void(const discovery::Services&)> on_settled;
 
   // If set, returns comment lines that are saved with the configuration. They
   // may change only before an Update.
   std::function<std::string()> comments;
 
   // `services` must stay valid; call this again after each change to it.
-  void Update(const Services& services);
+  void Update(const discovery::Services& services);
 
   // Takes what a CertificateCopy reports, also before the first Update.
   void SetCertificates(const PublicCertificates& certificates,
@@ -98,7 +99,7 @@ class Updater {
   HttpsPort https_;
   // True if the certificates have changed since the last successful reload.
   bool certificates_changed_ = false;
-  const Services* services_ = nullptr;
+  const discovery::Services* services_ = nullptr;
   std::optional<Config> running_;  // No value while it is not known.
   TemplateChecks templates_;
   Holders holders_;

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "core/discovery/service.h"
 #include "core/haproxy/labels.h"
 
 namespace quorate::haproxy {
@@ -14,7 +15,8 @@ namespace {
 using Requests = std::vector<VersionPort>;
 using Names = std::set<std::string>;
 
-Requests RequestsOfVersion(const std::string& id, const Service& version,
+Requests RequestsOfVersion(const std::string& id,
+                           const discovery::Service& version,
                            const Settings& settings, Problems& problems) {
   Requests ports;
   AppRequest app = ReadLabels(id, version);
@@ -42,7 +44,7 @@ bool WorksUnder(const Exposure& own, const Exposure& applied) {
 
 class VersionRoutes {
  public:
-  VersionRoutes(const Service& service, const Settings& settings)
+  VersionRoutes(const discovery::Service& service, const Settings& settings)
       : service_(service), settings_(settings) {}
 
   // Adds a port of service.versions[version], the oldest version first.
@@ -160,7 +162,7 @@ class VersionRoutes {
     return requests;
   }
 
-  const Service& service_;
+  const discovery::Service& service_;
   const Settings& settings_;
   Requests sources_;
   std::set<size_t> in_doubt_;  // Indices into `sources_`.
@@ -171,7 +173,7 @@ class VersionRoutes {
 }  // namespace
 
 std::vector<VersionPort> RequestsOf(const std::string& id,
-                                    const Service& service,
+                                    const discovery::Service& service,
                                     const Settings& settings,
                                     Problems& problems) {
   Requests newest = RequestsOfVersion(id, service, settings, problems);

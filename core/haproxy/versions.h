@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "core/discovery/service.h"
 #include "core/haproxy/port_options.h"
 #include "core/haproxy/port_request.h"
 #include "core/haproxy/problems.h"
@@ -27,7 +28,7 @@ struct VersionPort : PortRequest {
 // What `service` asks of a load balancer with `settings`. The requests point to
 // `service`, and several may have the same index. Adds to `problems`.
 std::vector<VersionPort> RequestsOf(const std::string& id,
-                                    const Service& service,
+                                    const discovery::Service& service,
                                     const Settings& settings,
                                     Problems& problems);
 

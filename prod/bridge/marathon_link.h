@@ -9,7 +9,7 @@
 
 #include "core/auth/config.h"
 #include "core/auth/settings.h"
-#include "core/haproxy/watcher.h"  // IWYU pragma: export
+#include "core/discovery/watcher.h"
 #include "core/hosts/file_watch.h"
 #include "io/environment.h"
 #include "prod/bridge/flags.h"

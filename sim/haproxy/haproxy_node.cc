@@ -8,12 +8,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/discovery/service.h"
+#include "core/discovery/watcher.h"
 #include "core/haproxy/certificate_copy.h"
 #include "core/haproxy/cluster_union.h"
 #include "core/haproxy/prober.h"
 #include "core/haproxy/reporter.h"
 #include "core/haproxy/updater.h"
-#include "core/haproxy/watcher.h"
 #include "sim/haproxy/https_model.h"
 
 namespace quorate::sim {
@@ -23,10 +24,10 @@ using haproxy::ClusterUnion;
 using std::chrono::milliseconds;
 using Words = std::vector<std::string>;
 
-haproxy::WatcherOptions OptionsFor(const std::vector<io::Endpoint>& marathons,
-                                   io::Network& network,
-                                   const std::string& authorization = "") {
-  haproxy::WatcherOptions options{.authorization = authorization};
+discovery::WatcherOptions OptionsFor(const std::vector<io::Endpoint>& marathons,
+                                     io::Network& network,
+                                     const std::string& authorization = "") {
+  discovery::WatcherOptions options{.authorization = authorization};
   for (const io::Endpoint& each : marathons) {
     options.marathons.push_back({each.ip, each.port, &network});
   }
@@ -94,7 +95,7 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
         watcher_(clock_,
                  OptionsFor(node.marathons_, environment.network(),
                             node.authorization),
-                 [this](const haproxy::Services& all) {
+                 [this](const discovery::Services& all) {
                    Update(ClusterUnion::kCurrent, all);
                    if (certificates_) certificates_->Update(watcher_);
                  }),
@@ -123,11 +124,11 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
     }
     if (node.old_marathons.empty()) return;
     updater_.comments = [this] { return clusters_.Comments(); };
-    haproxy::WatcherOptions options =
+    discovery::WatcherOptions options =
         OptionsFor(node.old_marathons, environment.network());
     options.is_old_cluster = true;
     old_watcher_.emplace(clock_, std::move(options),
-                         [this](const haproxy::Services& all) {
+                         [this](const discovery::Services& all) {
                            Update(ClusterUnion::kOld, all);
                          });
   }
@@ -135,8 +136,8 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
   haproxy::Reporter& reporter() { return reporter_; }
 
  private:
-  void Update(ClusterUnion::Cluster cluster, const haproxy::Services& all) {
-    const haproxy::Services* served =
+  void Update(ClusterUnion::Cluster cluster, const discovery::Services& all) {
+    const discovery::Services* served =
         old_watcher_ ? clusters_.Update(cluster, all) : &all;
     if (served != nullptr) updater_.Update(*served);
   }
@@ -203,8 +204,8 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
   io::Timer timer_;
   ClusterUnion clusters_;
   haproxy::Updater updater_;
-  haproxy::Watcher watcher_;
-  std::optional<haproxy::Watcher> old_watcher_;
+  discovery::Watcher watcher_;
+  std::optional<discovery::Watcher> old_watcher_;
   haproxy::Reporter reporter_;
   ProbedNetwork probed_;
   haproxy::Prober prober_;

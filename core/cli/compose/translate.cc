@@ -21,6 +21,7 @@
 #include "core/cli/compose/scheduling.h"
 #include "core/cli/compose/selection.h"
 #include "core/cli/compose/traefik.h"
+#include "core/discovery/service.h"
 #include "core/haproxy/claims.h"
 #include "core/haproxy/port_request.h"
 #include "core/json/copy.h"
@@ -319,10 +320,10 @@ class Translator {
   }
 
   void CheckRoutes(const Field& field, const marathon::RunSpec& spec) {
-    haproxy::Service service = marathon::ServiceOf(spec);
-    const std::vector<haproxy::ServicePort> written = service.ports;
+    discovery::Service service = marathon::ServiceOf(spec);
+    const std::vector<discovery::ServicePort> written = service.ports;
     // Marathon will choose a free number for each 0.
-    for (haproxy::ServicePort& port : service.ports)
+    for (discovery::ServicePort& port : service.ports)
       port.number = std::max<int>(port.number, 1);
     for (const haproxy::PortRequest& port :
          haproxy::ReadLabels(spec.id, service).ports) {

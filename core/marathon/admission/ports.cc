@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/client/codes.h"
+#include "core/discovery/service.h"
 #include "core/haproxy/port_request.h"
 #include "core/haproxy/settings.h"
 #include "core/marathon/admission/checks.h"
@@ -42,7 +43,7 @@ using PublishedPorts = std::set<std::pair<int, std::string>>;
 PublishedPorts PublishedPortsOf(const RunSpecPtr& spec) {
   PublishedPorts ports;
   if (!spec) return ports;
-  const haproxy::Service service = ServiceOf(*spec);
+  const discovery::Service service = ServiceOf(*spec);
   for (const auto& port : haproxy::ReadLabels(spec->id, service).ports) {
     const uint16_t number = port.exposure.bind.port;
     const bool is_shared = !port.deployment.group.empty() ||
@@ -58,7 +59,7 @@ PublishedPorts PublishedPortsOf(const RunSpecPtr& spec) {
 std::set<io::Endpoint> ListenersOf(const RunSpecPtr& spec) {
   std::set<io::Endpoint> listeners;
   if (!spec) return listeners;
-  const haproxy::Service service = ServiceOf(*spec);
+  const discovery::Service service = ServiceOf(*spec);
   for (const auto& port : haproxy::ReadLabels(spec->id, service).ports) {
     const io::Endpoint& at = port.exposure.bind;
     if (!port.groups.empty())
@@ -201,7 +202,7 @@ void CheckTunnelPorts(Review& review, const RunSpecPtr& before,
     const std::string clause =
         absl::StrCat("UDP port ", port,
                      " belongs to the cluster network; publish another port");
-    // Release 3.2 serves such a port if --cluster_network_port has freed it.
+    // --cluster_network_port may have freed the port for the load balancers.
     everywhere ? review.Lint(after.id, clause)
                : review.Object(after.id, clause);
   }
@@ -400,7 +401,7 @@ void CheckRedirections(Review& review) {
   if (!review.intent.verify || !review.engine.routes().LacksHttps()) return;
   for (const auto& [before, after] : review.defined) {
     if (after->instances == 0 || !UsesBalancers(*after)) continue;
-    const haproxy::Service service = ServiceOf(*after);
+    const discovery::Service service = ServiceOf(*after);
     for (const auto& port : haproxy::ReadLabels(after->id, service).ports) {
       const haproxy::Exposure& route = port.exposure;
       if (!route.redirect_to_https || route.hosts.empty() ||

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/discovery/service.h"
 #include "core/haproxy/port_request.h"
 #include "core/marathon/admission/checks.h"
 #include "core/marathon/catalog/claims.h"
@@ -36,7 +37,7 @@ std::vector<std::string> AgentsWithFiles(const Workload& workload,
 std::set<std::string> NamesToCertify(const RunSpecPtr& spec) {
   std::set<std::string> names;
   if (!spec) return names;
-  const haproxy::Service service = ServiceOf(*spec);
+  const discovery::Service service = ServiceOf(*spec);
   for (auto& port : haproxy::ReadLabels(spec->id, service).ports) {
     if (!port.refused) names.merge(port.exposure.certified_hosts);
   }

@@ -6,9 +6,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/discovery/service.h"
 #include "core/haproxy/claims.h"
 #include "core/haproxy/port_request.h"
-#include "core/haproxy/service.h"
 #include "core/haproxy/settings.h"
 #include "core/marathon/spec/id.h"
 
@@ -21,8 +21,8 @@ bool NamesTcp(const std::string& protocol) {
   return absl::StrContains(protocol, "tcp");
 }
 
-std::vector<haproxy::ServicePort> BalancedPorts(const RunSpec& spec) {
-  std::vector<haproxy::ServicePort> ports;
+std::vector<discovery::ServicePort> BalancedPorts(const RunSpec& spec) {
+  std::vector<discovery::ServicePort> ports;
   if (const Pod* pod = spec.pod()) {
     for (const PodContainer& container : pod->containers) {
       for (const PodEndpoint& endpoint : container.endpoints) {
@@ -47,7 +47,7 @@ std::vector<haproxy::ServicePort> BalancedPorts(const RunSpec& spec) {
 }
 
 std::set<std::string> CollectClaims(const RunSpec& spec, bool only_exclusive) {
-  const haproxy::Service service = ServiceOf(spec);
+  const discovery::Service service = ServiceOf(spec);
   const haproxy::Settings usual;
   std::set<std::string> claims;
   for (auto& port : haproxy::ReadLabels(spec.id, service).ports) {
@@ -82,8 +82,8 @@ int64_t EpochMillis(Version time) {
 
 }  // namespace
 
-haproxy::Service ServiceOf(const RunSpec& spec) {
-  haproxy::Service service;
+discovery::Service ServiceOf(const RunSpec& spec) {
+  discovery::Service service;
   for (const auto& label : spec.labels) {
     if (label.first.starts_with("HAPROXY_")) service.labels.insert(label);
   }
@@ -109,7 +109,7 @@ Version ClaimedSince(const RunSpec& spec, const std::string& claim) {
 }
 
 size_t CountRoutes(const RunSpec& spec) {
-  const haproxy::Service service = ServiceOf(spec);
+  const discovery::Service service = ServiceOf(spec);
   if (service.labels.empty()) return 0;
   size_t routes = 0;
   for (const auto& port : haproxy::ReadLabels(spec.id, service).ports) {
@@ -125,7 +125,7 @@ std::set<int> ClaimedPorts(const RunSpec& spec) {
   if (std::ranges::any_of(spec.labels, [](const auto& label) {
         return label.first.ends_with("_PORT");
       })) {
-    const haproxy::Service service = ServiceOf(spec);
+    const discovery::Service service = ServiceOf(spec);
     for (const auto& port : haproxy::ReadLabels(spec.id, service).ports) {
       ports.insert(port.exposure.bind.port);
     }
@@ -174,14 +174,6 @@ const std::set<std::string>& ClaimIndex::Claimants(
   static const auto* const kNone = new std::set<std::string>;
   const auto it = claimants_.find(claim);
   return it == claimants_.end() ? *kNone : it->second;
-}
-
-bool ClaimIndex::WouldContest(const RunSpec& spec) const {
-  return std::ranges::any_of(
-      IndexedClaims(spec), [&](const std::string& claim) {
-        const std::set<std::string>& ids = Claimants(claim);
-        return !ids.empty() && !ids.contains(spec.id);
-      });
 }
 
 void ClaimIndex::DateClaims(const RunSpec* before, RunSpec& spec) const {

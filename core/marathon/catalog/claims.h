@@ -9,14 +9,8 @@
 #include <set>
 #include <string>
 
+#include "core/discovery/service.h"
 #include "core/marathon/spec/run_spec.h"
-
-namespace quorate::discovery {
-struct Service;
-}
-namespace quorate::haproxy {
-using discovery::Service;  // Release 3.0 had the type in this namespace.
-}
 
 namespace quorate::marathon {
 
@@ -59,9 +53,6 @@ class ClaimIndex {
   // The ids of the definitions that now get the requests for the route `claim`,
   // because they have its longest prefix. Empty for any other kind of claim.
   std::set<std::string> ReceiversOf(std::string claim) const;
-
-  // True if `spec` adds a claim that another definition has.
-  [[deprecated("use DateClaims")]] bool WouldContest(const RunSpec& spec) const;
 
   // Sets the `contested_claims` and `claims_since` of `spec`, which is about to
   // replace `before`. That is null for a new definition.

@@ -10,6 +10,7 @@
 #include "core/base/mutation.h"
 #include "core/base/outside_call.h"
 #include "core/crypto/secret.h"
+#include "core/discovery/service.h"
 #include "core/haproxy/port_request.h"
 #include "core/marathon/catalog/claims.h"
 #include "core/marathon/certificates/challenge_check.h"
@@ -60,7 +61,7 @@ std::set<std::string> CertifiedNamesOf(const RunSpec& spec) {
       })) {
     return names;
   }
-  const haproxy::Service service = ServiceOf(spec);
+  const discovery::Service service = ServiceOf(spec);
   for (auto& port : haproxy::ReadLabels(spec.id, service).ports) {
     if (!port.refused) names.merge(port.exposure.certified_hosts);
   }
@@ -177,7 +178,7 @@ void Issuer::Publish() {
         certificates.PutIfSet(name, CertificateOf(name).pem);
     }
   });
-  digest_ = absl::BytesToHexString(auth::Sha256(bundle_));
+  digest_ = absl::BytesToHexString(crypto::Sha256(bundle_));
 }
 
 std::string Issuer::SubjectOf(const std::string& name) const {

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/client/codes.h"
+#include "core/discovery/service.h"
 #include "core/haproxy/port_request.h"
 #include "core/marathon/catalog/claims.h"
 #include "core/marathon/catalog/overlay.h"
@@ -140,7 +141,7 @@ Demands DemandsOf(const RunSpec& spec, const std::string& default_user) {
       demands.Add(IsNamed(volume) ? Privilege::kUnsizedVolumes
                                   : Privilege::kExternalVolumes);
   }
-  const haproxy::Service service = ServiceOf(spec);
+  const discovery::Service service = ServiceOf(spec);
   for (const auto& port : haproxy::ReadLabels(spec.id, service).ports) {
     for (const std::string& host : port.exposure.hosts) {
       demands.Add(Resource::kHostName, host);
@@ -179,7 +180,7 @@ Demands BalancerDemandsOf(const RunSpec* spec) {
       demands.Add(Resource::kLowPort, absl::StrCat(number));
   }
   if (!UsesBalancers(*spec)) return demands;
-  const haproxy::Service service = ServiceOf(*spec);
+  const discovery::Service service = ServiceOf(*spec);
   for (const auto& port : haproxy::ReadLabels(spec->id, service).ports) {
     const haproxy::Exposure& exposure = port.exposure;
     const uint16_t number = exposure.bind.port;

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/discovery/watcher.h"
 #include "io/status_macros.h"
 #include "prod/runtime/posix.h"
 
@@ -50,7 +51,7 @@ bool CanFloat(const haproxy::Settings& settings) {
 
 FloatingAddress::FloatingAddress(io::Environment& environment,
                                  const std::string& work_dir, uint16_t port,
-                                 const haproxy::Watcher& watcher,
+                                 const discovery::Watcher& watcher,
                                  haproxy::Reporter& reporter)
     : environment_(environment),
       path_(work_dir + "/floating-address"),

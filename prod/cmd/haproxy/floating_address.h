@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "core/discovery/watcher.h"
 #include "core/haproxy/reporter.h"
 #include "core/haproxy/settings.h"
 #include "io/environment.h"
@@ -26,7 +27,7 @@ class FloatingAddress {
  public:
   // The references outlive this object. `port` has the health URL.
   FloatingAddress(io::Environment& environment, const std::string& work_dir,
-                  uint16_t port, const haproxy::Watcher& watcher,
+                  uint16_t port, const discovery::Watcher& watcher,
                   haproxy::Reporter& reporter);
 
   // Call this whenever the watcher reports a change.
@@ -42,7 +43,7 @@ class FloatingAddress {
   io::Environment& environment_;
   const std::string path_;
   const uint16_t port_;
-  const haproxy::Watcher& watcher_;
+  const discovery::Watcher& watcher_;
   haproxy::Reporter& reporter_;
   std::string self_;
   std::vector<std::string> words_;  // The content of the file.

@@ -12,7 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "core/auth/credentials.h"
+#include "core/haproxy/saved_config.h"
 #include "io/network.h"
 #include "prod/runtime/posix.h"
 
@@ -178,13 +178,6 @@ void HaproxyFlags::AddReportingFlags(flags::FlagSet* flags) {
       });
 }
 
-std::string HaproxyFlags::authorization() const {
-  const auth::Config config = security().value();
-  if (!config.credential) return "";
-  return auth::LoginAuthorization(
-      auth::ParseLogin(config.credential->text).value());
-}
-
 std::string HaproxyFlags::name() const {
   if (name_) return *name_;
   char host[HOST_NAME_MAX + 1] = {};
@@ -196,13 +189,13 @@ std::string HaproxyFlags::name() const {
 
 haproxy::ClientSettings HaproxyFlags::clients(
     const std::string& saved_config) const {
-  const bool upgraded = haproxy::WasUpgraded(saved_config);
+  const bool is_opt_in = haproxy::ReadSavedConfig(saved_config).ipv6_is_opt_in;
   const auto networks = [](const std::optional<std::string>& list) {
     return Items(list == "none" ? "" : list.value_or(""));
   };
   return {.trusted_proxies = networks(trusted_proxies_),
-          .ipv6 = ipv6_.value_or(!upgraded),
-          .upgraded = upgraded,
+          .ipv6 = ipv6_.value_or(!is_opt_in),
+          .ipv6_is_opt_in = is_opt_in,
           .answers_health = true,
           .edge_proxies = networks(edge_proxies_)};
 }

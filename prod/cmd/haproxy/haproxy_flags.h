@@ -26,13 +26,9 @@ class HaproxyFlags {
   std::vector<MarathonUrl> marathons() const { return bridge_.marathons(); }
   // Its `credential` is --marathon_credentials.
   absl::StatusOr<auth::Config> security() const { return bridge_.security(); }
-  // The Authorization header for that credential as it is now, or empty.
-  [[deprecated]] std::string authorization() const;
   std::string name() const;
   std::string ca_file() const { return bridge_.ca_file(); }
   haproxy::Settings settings() const;
-  // A load balancer that began with 3.1 or earlier opens no port over IPv6
-  // unasked, since its firewall may cover only IPv4.
   haproxy::ClientSettings clients(const std::string& saved_config) const;
   const std::string& program() const { return program_; }
   const std::string& work_dir() const { return work_dir_; }

@@ -17,12 +17,15 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/base/version.h"
+#include "core/discovery/service.h"
+#include "core/discovery/watcher.h"
 #include "core/haproxy/certificate_copy.h"
 #include "core/haproxy/cluster_union.h"
 #include "core/haproxy/config.h"
 #include "core/haproxy/hook_port.h"
 #include "core/haproxy/prober.h"
 #include "core/haproxy/reporter.h"
+#include "core/haproxy/saved_config.h"
 #include "core/haproxy/updater.h"
 #include "core/hosts/files.h"
 #include "core/settings/values.h"
@@ -80,7 +83,7 @@ std::string PrepareWorkDir(io::Disk& disk, const HaproxyFlags& values) {
 std::string WithoutServices(const HaproxyFlags& values,
                             const std::string& saved) {
   return haproxy::Render({}, values.settings(), values.clients(saved)) +
-         haproxy::RenderHolders(haproxy::ParseHolders(saved));
+         haproxy::RenderHolders(haproxy::ReadSavedConfig(saved).holders);
 }
 
 std::string MakeCertificateDirectory(const HaproxyFlags& values) {
@@ -110,11 +113,11 @@ void AddMetrics(const haproxy::Updater& updater,
 }
 
 // Returns the watcher of --marathon.
-haproxy::Watcher& FollowClusters(bridge::MarathonLink& current,
-                                 bridge::MarathonLink& old,
-                                 haproxy::ClusterUnion& clusters,
-                                 haproxy::Updater& updater,
-                                 const std::function<void()>& on_change) {
+discovery::Watcher& FollowClusters(bridge::MarathonLink& current,
+                                   bridge::MarathonLink& old,
+                                   haproxy::ClusterUnion& clusters,
+                                   haproxy::Updater& updater,
+                                   const std::function<void()>& on_change) {
   if (!old.has_marathon()) {
     return current.Follow([&, on_change](const auto& all) {
       updater.Update(all);
@@ -123,7 +126,7 @@ haproxy::Watcher& FollowClusters(bridge::MarathonLink& current,
   }
   updater.comments = [&] { return clusters.Comments(); };
   const auto update = [&](haproxy::ClusterUnion::Cluster cluster) {
-    return [&, cluster, on_change](const haproxy::Services& all) {
+    return [&, cluster, on_change](const discovery::Services& all) {
       if (const auto* both = clusters.Update(cluster, all))
         updater.Update(*both);
       on_change();
@@ -145,7 +148,7 @@ absl::Status CheckOwnPorts(io::Network& network,
   return status;
 }
 
-haproxy::BuiltConfig UnservedApps(const haproxy::Services& services,
+haproxy::BuiltConfig UnservedApps(const discovery::Services& services,
                                   const haproxy::Settings& settings,
                                   const absl::Status& cause) {
   const haproxy::BuiltConfig wanted = haproxy::BuildConfig(
@@ -234,7 +237,7 @@ struct Lifecycle {
 
   // Offers this load balancer to clients, and reports on it.
   void Announce(EventLoop& loop, Environment& environment,
-                const HaproxyFlags& values, haproxy::Watcher& watcher) {
+                const HaproxyFlags& values, discovery::Watcher& watcher) {
     reporter.emplace(loop, watcher, values.name());
     ReportRenaming(environment.disk(), values, *reporter);
     const haproxy::Settings settings = values.settings();
@@ -257,13 +260,13 @@ struct Lifecycle {
   }
 
   void OnChange(haproxy::CertificateCopy& certificates,
-                haproxy::Watcher& watcher) {
+                discovery::Watcher& watcher) {
     certificates.Update(watcher);
     floating->Poll();
   }
 
   void OnSettled(const haproxy::Updater& updater,
-                 const haproxy::Services& services) {
+                 const discovery::Services& services) {
     has_settled = true;
     reporter->SetHttps(updater.has_https());
     reporter->OnSettled(services);
@@ -280,7 +283,7 @@ struct Lifecycle {
     const absl::Status cause =
         CheckOwnPorts(environment.network(), values.settings());
     if (cause.ok()) return exit();
-    haproxy::Watcher& watcher =
+    discovery::Watcher& watcher =
         marathon.Follow([this, &values, cause](const auto& all) {
           const auto unserved = UnservedApps(all, values.settings(), cause);
           reporter->Update(all, unserved.by_app, unserved.causes);
@@ -354,7 +357,7 @@ std::string FindHaproxy(const HaproxyFlags& values) {
   haproxy::CertificateCopy certificates(
       environment, MakeCertificateDirectory(values),
       std::bind_front(&haproxy::Updater::SetCertificates, &updater));
-  haproxy::Watcher* watcher = nullptr;
+  discovery::Watcher* watcher = nullptr;
   parts.process->on_failed_start = [&](const auto& exit) {
     parts.ReportFailedStart(environment, values, marathon, exit);
   };
