@@ -740,7 +740,7 @@ const std::string& Agent::id() const { return core_->id(); }
 bool Agent::registered() const { return core_->registration().registered(); }
 
 uint64_t Agent::epoch() const {
-  return core_->registration().identity().reign.epoch();
+  return core_->registration().identity().term.epoch();
 }
 
 const Workload& Agent::workload() const { return core_->workload(); }
@@ -764,7 +764,7 @@ Agent::View Agent::Core::view() const {
   View view;
   view.id = info_.id().value();
   view.registered = registration_.registered();
-  view.epoch = registration_.identity().reign.epoch();
+  view.epoch = registration_.identity().term.epoch();
   for (const auto& [id, framework] : executors_.workload().frameworks()) {
     for (const auto& [executor_id, executor] : framework->executors) {
       for (const auto& [task_id, task] : executor->tasks) {

@@ -11,7 +11,6 @@
 namespace quorate::agent {
 namespace {
 
-constexpr size_t kMaxIdBytes = 255;
 // Limits the cache of durable paths. A miss only costs one more sync.
 constexpr size_t kMaxDurablePaths = 4096;
 constexpr size_t kMaxDurableBytes = 8 << 20;
@@ -22,25 +21,6 @@ std::string ParentOf(const std::string& path) {
 }
 
 }  // namespace
-
-absl::Status ValidateId(absl::string_view id) {
-  if (id.empty()) return absl::InvalidArgumentError("ID must not be empty");
-  if (id.size() > kMaxIdBytes) {
-    return absl::InvalidArgumentError("ID must not be longer than 255 bytes");
-  }
-  if (id == "." || id == "..") {
-    return absl::InvalidArgumentError(
-        absl::StrCat("'", id, "' is disallowed as an ID"));
-  }
-  for (const char c : id) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x20 || byte == 0x7f || c == '/' || c == '\\') {
-      return absl::InvalidArgumentError(
-          absl::StrCat("'", id, "' contains invalid characters"));
-    }
-  }
-  return absl::OkStatus();
-}
 
 std::string Paths::MetaAgent(absl::string_view agent_id) const {
   return absl::StrCat(MetaAgents(), "/", agent_id);
@@ -56,11 +36,6 @@ std::string Paths::MetaRuns(absl::string_view agent_id) const {
 
 std::string Paths::MetaJournal(absl::string_view agent_id) const {
   return MetaRuns(agent_id) + "/journal";
-}
-
-std::string Paths::MetaRun(const Run& run) const {
-  return absl::StrCat(work_dir_, "/meta/slaves/", run.agent_id, "/runs/",
-                      run.container_id);
 }
 
 std::string Paths::Runs(const Run& run) const {

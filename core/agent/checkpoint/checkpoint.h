@@ -36,6 +36,7 @@
 #include "core/agent/checkpoint/checkpoint.pb.h"
 #include "core/agent/checkpoint/run_log.h"
 #include "core/agent/checkpoint/spare_files.h"
+#include "core/agent/work_dir/reservations.pb.h"
 #include "io/disk.h"
 
 namespace quorate::agent {
@@ -49,10 +50,6 @@ struct Run {
   std::string executor_id;
   std::string container_id;
 };
-
-// Checks that `id` can be a file name: it is not empty, has at most 255 bytes,
-// is neither "." nor "..", and has no '/', '\' or control character.
-absl::Status ValidateId(absl::string_view id);
 
 class Paths {
  public:
@@ -70,8 +67,6 @@ class Paths {
   std::string MetaFrameworks(absl::string_view agent_id) const;
   std::string MetaRuns(absl::string_view agent_id) const;
   std::string MetaJournal(absl::string_view agent_id) const;
-  // The file in which earlier versions kept the run's log.
-  std::string MetaRun(const Run& run) const;
   // "<work_dir>/slaves/.../executors/<executor id>/runs".
   std::string Runs(const Run& run) const;
   std::string Sandbox(const Run& run) const;
@@ -91,7 +86,7 @@ struct RecoveredAgent {
   std::string boot_id;
   AgentRecord record;
   // The newest term that the agent has accepted.
-  std::optional<wire::LeaderTerm> reign;
+  std::optional<wire::LeaderTerm> term;
   std::vector<RecoveredFramework> frameworks;
   // Describes each damaged file whose contents were discarded.
   std::vector<std::string> errors;
@@ -127,8 +122,7 @@ class Checkpoints {
   // record at the end of the journal is truncated, which is safe because it was
   // never acknowledged. If `strict`, any other damage returns DataLoss with the
   // file's name; otherwise the damaged part is discarded permanently and listed
-  // in `errors`. Logs that an earlier version kept in files of their own are
-  // moved into the journal. Returns FailedPrecondition for any other layout.
+  // in `errors`. Older forms are converted or refused (older_records.h).
   absl::StatusOr<std::optional<RecoveredAgent>> Recover(bool strict);
 
   // Damage is treated as by Recover. Giving up reservations deletes no volume.
@@ -143,10 +137,6 @@ class Checkpoints {
   absl::Status WriteAgent(const AgentRecord& record);
   absl::Status WriteTerm(absl::string_view agent_id,
                          const wire::LeaderTerm& term);
-  [[deprecated]] absl::Status WriteReign(absl::string_view agent_id,
-                                         const wire::LeaderTerm& term) {
-    return WriteTerm(agent_id, term);
-  }
 
   // Between these two calls, BeginRun, Append and EndRun share one sync, and
   // are durable only when EndBatch returns OK. All writes still reach the disk

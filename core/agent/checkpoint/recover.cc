@@ -9,19 +9,16 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/checkpoint/checkpoint.h"
 #include "core/agent/checkpoint/journal.h"
+#include "core/agent/checkpoint/older_records.h"
 #include "core/agent/checkpoint/records.h"
 #include "core/base/mutation.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
-
-// Ends the names of files that io::Disk::WriteFileDurably has not finished.
-constexpr char kTemporary[] = ".tmp";
 
 class Reader {
  public:
@@ -38,10 +35,7 @@ class Reader {
     return recovered_.record.info().id().value();
   }
 
-  // Rejects the layout of an earlier version. Its runs would otherwise go
-  // unnoticed, and their tasks would be killed.
-  absl::Status CheckLayout();
-  // These two fill in `logs_`. Earlier versions kept each log in a file.
+  // These two fill in `logs_`.
   absl::Status ReadJournal(const std::string& path);
   absl::Status ReadLogFiles(const std::string& directory,
                             const std::vector<std::string>& names);
@@ -122,32 +116,12 @@ absl::StatusOr<bool> Reader::ReadAgent() {
   wire::LeaderTerm term;
   found = ReadRecord(directory + "/reign", &term);
   if (!found.ok()) return found;
-  if (*found) recovered_.reign = std::move(term);
+  if (*found) recovered_.term = std::move(term);
   return true;
 }
 
-absl::Status Reader::CheckLayout() {
-  const std::string frameworks = paths_.MetaFrameworks(agent_id());
-  const auto ids = disk_.List(frameworks);
-  if (absl::IsNotFound(ids.status())) return absl::OkStatus();
-  if (!ids.ok()) return ids.status();
-  for (const std::string& id : *ids) {
-    const std::string path = absl::StrCat(frameworks, "/", id, "/executors");
-    const auto found = disk_.Stat(path);
-    if (absl::IsNotFound(found.status())) continue;
-    if (!found.ok()) return found.status();
-    return absl::FailedPreconditionError(absl::StrCat(
-        path,
-        " was written by an earlier version, whose tasks this one cannot take "
-        "over. Let that version finish them, or give them up and the agent's "
-        "id: rm -f ",
-        paths_.MetaAgents(), "/latest"));
-  }
-  return absl::OkStatus();
-}
-
 absl::Status Reader::ReadRuns() {
-  RETURN_IF_ERROR(CheckLayout());
+  RETURN_IF_ERROR(CheckLayout(disk_, paths_, agent_id()));
   const std::string directory = paths_.MetaRuns(agent_id());
   const auto names = disk_.List(directory);
   if (absl::IsNotFound(names.status())) return absl::OkStatus();
@@ -193,13 +167,9 @@ absl::Status Reader::ReadJournal(const std::string& path) {
 
 absl::Status Reader::ReadLogFiles(const std::string& directory,
                                   const std::vector<std::string>& names) {
-  for (const std::string& name : names) {
-    // A temporary file was never acknowledged.
-    if (absl::EndsWith(name, kTemporary)) continue;
-    const std::string path = absl::StrCat(directory, "/", name);
-    ASSIGN_OR_RETURN(const auto log, disk_.ReadFile(path));
-    RETURN_IF_ERROR(ReadRun(path, name, log));
-  }
+  ASSIGN_OR_RETURN(const auto logs, ReadOlderLogs(disk_, directory, names));
+  for (const OlderLog& log : logs)
+    RETURN_IF_ERROR(ReadRun(log.path, log.container_id, log.content));
   return absl::OkStatus();
 }
 
@@ -250,7 +220,7 @@ absl::Status Reader::SecureRuns(const std::vector<std::string>& names) {
     const absl::Status removed = disk_.Remove(path);
     if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
   }
-  // An earlier version may have died between removing a log and this sync.
+  // The previous process may have died between removing a log and this sync.
   return disk_.SyncDirectory(directory);
 }
 

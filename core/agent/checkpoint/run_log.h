@@ -37,8 +37,6 @@ struct RecoveredExecutor {
   std::map<std::string, RecoveredTask> tasks;
 };
 
-using api::IsTerminal;
-
 // Adds the log's contents to `run`. Returns DataLoss if the log is damaged,
 // after adding the part before the damage. `valid_bytes` is set to the length
 // of that part, or of the log without a torn last record. It is 0 if not even

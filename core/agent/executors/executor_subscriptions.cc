@@ -8,6 +8,7 @@
 
 #include "core/agent/executors/executor_events.h"
 #include "core/agent/executors/launching.h"
+#include "core/agent/work_dir/ids.h"
 #include "core/api/local_message.h"
 #include "core/base/logging.h"
 

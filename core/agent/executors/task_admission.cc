@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/executors/launching.h"
+#include "core/agent/work_dir/ids.h"
 #include "core/base/logging.h"
 #include "io/status_macros.h"
 

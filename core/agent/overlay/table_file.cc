@@ -9,11 +9,24 @@
 
 namespace quorate::agent {
 
+// Release 3.1 kept the table in the runtime directory. It is removed from there
+// even if it cannot be stored, since it would replace any later table.
+absl::StatusOr<std::string> TableFile::MoveOlderTable(io::Disk& disk) const {
+  ASSIGN_OR_RETURN(std::string bytes, disk.ReadFile(former_path_));
+  absl::Status status = disk.MakeDirectories(directory_);
+  if (status.ok()) status = disk.WriteFileDurably(path_, bytes);
+  if (!status.ok()) status.Update(RemoveIfPresent(disk, path_));
+  status.Update(disk.Remove(former_path_));
+  LOG_IF(WARNING, !status.ok())
+      << "cannot move " << former_path_ << " to " << path_ << ": " << status;
+  return bytes;
+}
+
 void TableFile::Load(std::function<void()> done) {
   queue_.Run(
       [this](io::Disk& disk) {
-        return ReadIfPresent(
-            disk, disk.Stat(former_path_).ok() ? former_path_ : path_);
+        return disk.Stat(former_path_).ok() ? MoveOlderTable(disk)
+                                            : ReadIfPresent(disk, path_);
       },
       [this, done = std::move(done)](const absl::StatusOr<std::string>& bytes) {
         wire::FrameDecoder decoder;
@@ -40,7 +53,6 @@ void TableFile::Add(const overlay::Update& update) {
   const auto write = [this, rewrite, frame = wire::EncodeFrame(bytes)](
                          io::Disk& disk) -> absl::Status {
     if (rewrite) {
-      RETURN_IF_ERROR(RemoveIfPresent(disk, former_path_));
       RETURN_IF_ERROR(disk.MakeDirectories(directory_));
       return disk.WriteFileDurably(path_, frame);
     }

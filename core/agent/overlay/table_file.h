@@ -16,7 +16,7 @@ namespace quorate::agent {
 
 class TableFile {
  public:
-  // The references outlive this object. Version 3.1 kept the table in
+  // The references outlive this object. Load also takes a table from
   // `former_directory`.
   TableFile(io::Environment& environment, std::string directory,
             const std::string& former_directory, overlay::HostPlan& plan)
@@ -33,6 +33,9 @@ class TableFile {
   void Remove();
 
  private:
+  // Returns the content of the moved file.
+  absl::StatusOr<std::string> MoveOlderTable(io::Disk& disk) const;
+
   const std::string directory_;
   const std::string path_;
   const std::string former_path_;

@@ -7,10 +7,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/agent/checkpoint/older_records.h"
 #include "core/agent/recovery/reconfiguration.h"
 #include "core/auth/config.h"
 #include "core/hosts/files.h"
-#include "core/resources/resources.h"
 #include "io/descriptor_shortage.h"
 
 namespace quorate::agent {
@@ -20,18 +20,6 @@ using mesos::v1::AgentInfo;
 
 // The delay between writes to a full disk, during which sandboxes are deleted.
 constexpr io::Duration kFullDiskRetry = std::chrono::seconds(1);
-
-// The first release detected nothing for --resources in JSON. An agent whose
-// flag has not changed since then may gain the detected resources.
-bool PredatesDetection(const AgentInfo& before, const AgentOptions& options) {
-  const auto flag = options.flags.find("resources");
-  if (flag == options.flags.end() || !absl::StartsWith(flag->second, "[")) {
-    return false;
-  }
-  const auto given = Resources::ParseText(flag->second, options.default_role);
-  const auto had = Resources::FromProto(before.resources());
-  return given.ok() && had.ok() && *given == *had;
-}
 
 // The masters know such a host by its keys, and decide where it may be.
 bool IsOnJoinedHost(const AgentOptions& options) {
@@ -47,9 +35,6 @@ absl::Status CheckRestart(AgentInfo before, const AgentInfo& now,
     before.set_hostname(now.hostname());
     *before.mutable_attributes() = now.attributes();
     *before.mutable_domain() = now.domain();
-  }
-  if (PredatesDetection(before, options)) {
-    *before.mutable_resources() = now.resources();
   }
   const absl::Status additive =
       CheckReconfiguration(before, now, Reconfiguration::kAdditive);
@@ -160,8 +145,10 @@ void Recovery::OnRead(absl::StatusOr<std::optional<RecoveredAgent>> read,
     errors_ += static_cast<int>(recovered_->errors.size());
     rebooted_ =
         !options_.boot_id.empty() && recovered_->boot_id != options_.boot_id;
-    const absl::Status compatible =
-        CheckRestart(recovered_->record.info(), info_, options_);
+    const absl::Status compatible = CheckRestart(
+        WithDetectedResources(recovered_->record.info(), info_, options_.flags,
+                              options_.default_role),
+        info_, options_);
     if (!compatible.ok() && rebooted_) {
       // Nothing runs any more: a new agent loses nothing.
       LOG(WARNING) << compatible.message() << "; registering as a new agent";
@@ -222,8 +209,8 @@ void Recovery::Secure() {
   // The previous process may have died between writing the term and syncing it.
   // The term is written again, because this agent is about to rely on it.
   std::optional<std::pair<std::string, wire::LeaderTerm>> term;
-  if (recovered_.has_value() && recovered_->reign.has_value()) {
-    term.emplace(recovered_->record.info().id().value(), *recovered_->reign);
+  if (recovered_.has_value() && recovered_->term.has_value()) {
+    term.emplace(recovered_->record.info().id().value(), *recovered_->term);
   }
   std::optional<AgentRecord> record;
   if (recovered_.has_value()) record = UpdatedRecord(recovered_->record, info_);
@@ -256,10 +243,9 @@ void Recovery::Secure() {
         if (recovered_.has_value()) {
           identity.agent_id = recovered_->record.info().id().value();
           identity.cluster_id = recovered_->record.cluster_id();
-          identity.reign.set_cluster_id(identity.cluster_id);
-          identity.reign.set_epoch(0);
-          if (recovered_->reign.has_value())
-            identity.reign = *recovered_->reign;
+          identity.term.set_cluster_id(identity.cluster_id);
+          identity.term.set_epoch(0);
+          if (recovered_->term.has_value()) identity.term = *recovered_->term;
         }
         recovered_.reset();
         listener_->OnRecovered(std::move(identity));

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/agent/work_dir/ids.h"
 #include "core/api/media.h"
 #include "core/base/mutation.h"
 #include "core/wire/leader_term.h"
@@ -111,7 +112,7 @@ Registration::Registration(io::Environment& environment,
 void Registration::Start(const io::Endpoint& self, Identity identity) {
   self_ = self;
   identity_ = std::move(identity);
-  newest_ = identity_.reign;
+  newest_ = identity_.term;
   Detect();
 }
 
@@ -297,7 +298,7 @@ void Registration::OnAnswer(const std::string& agent_id,
 void Registration::Persist(const std::string& agent_id,
                            const wire::LeaderTerm& term) {
   const uint64_t attempt = ++attempt_;
-  if (!identity_.agent_id.empty() && IsSame(term, identity_.reign)) {
+  if (!identity_.agent_id.empty() && IsSame(term, identity_.term)) {
     return OnPersisted(attempt);
   }
   std::optional<AgentRecord> record;
@@ -326,7 +327,7 @@ void Registration::OnPersisted(uint64_t attempt) {
   if (attempt != attempt_ || phase_ != Phase::kPersisting) return;
   phase_ = Phase::kRegistered;
   LOG(INFO) << "registered as " << identity_.agent_id << " in epoch "
-            << identity_.reign.epoch();
+            << identity_.term.epoch();
   ArmPingTimeout();
   listener_->OnRegistered(identity_.agent_id);
   while (registered() && attempt == attempt_ && !deferred_.empty()) {
@@ -375,7 +376,7 @@ void Registration::Dispatch(wire::AgentMessage message) {
   // A master may refuse to register an agent.
   const bool refused = message.has_shutdown_agent() &&
                        phase_ == Phase::kRegistering && CheckTerm(*term).ok();
-  if (!refused && !(registered() && IsSame(*term, identity_.reign))) {
+  if (!refused && !(registered() && IsSame(*term, identity_.term))) {
     LOG(WARNING) << "dropping a message of epoch " << term->epoch();
     return;
   }

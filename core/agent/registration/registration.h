@@ -52,7 +52,7 @@ class Registration final : private wire::Dialer::Listener {
   struct Identity {
     std::string agent_id;
     std::string cluster_id;
-    wire::LeaderTerm reign;  // The newest term that the agent has accepted.
+    wire::LeaderTerm term;  // The newest term that the agent has accepted.
   };
 
   // All arguments outlive the object.

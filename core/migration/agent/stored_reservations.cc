@@ -5,8 +5,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/agent/checkpoint/checkpoint.h"
 #include "core/agent/checkpoint/records.h"
+#include "core/agent/work_dir/ids.h"
+#include "core/agent/work_dir/reservations.pb.h"
 #include "core/api/mesos.pb.h"
 #include "io/status_macros.h"
 

@@ -12,6 +12,7 @@
 #include "core/agent/checkpoint/journal.h"
 #include "core/agent/checkpoint/records.h"
 #include "core/agent/checkpoint/store.h"
+#include "core/agent/work_dir/ids.h"
 #include "io/status_macros.h"
 #include "sim/disk/file_system.h"
 #include "sim/disk/process_disk.h"
@@ -168,7 +169,7 @@ TEST_F(CheckpointTest, FindsWhatWasWritten) {
   const RecoveredAgent& agent = **recovered;
   EXPECT_EQ(agent.boot_id, "boot");
   EXPECT_EQ(agent.record.cluster_id(), "cluster");
-  EXPECT_EQ(agent.reign->epoch(), 7u);
+  EXPECT_EQ(agent.term->epoch(), 7u);
   EXPECT_EQ(agent.frameworks.at(0).executors.at(0).container_id, "c");
   EXPECT_EQ(Updates(agent), (Uuids{"first", "second", "third"}));
 }
@@ -476,7 +477,8 @@ TEST_F(CheckpointTest, LogsInFilesOfTheirOwnMoveIntoTheJournal) {
   for (bool failed = true; failed;) {
     ASSERT_TRUE(disk->Remove(kLog).ok());
     ASSERT_TRUE(
-        disk->WriteFileDurably(Paths("/work").MetaRun(run_), log + "torn")
+        disk->WriteFileDurably(Paths("/work").MetaRuns(run_.agent_id) + "/c",
+                               log + "torn")
             .ok());
     {
       FailingDisk failing(host_.files(), ++call);
