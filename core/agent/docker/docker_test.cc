@@ -6,12 +6,12 @@
 #include <utility>
 #include <vector>
 
-#include "core/agent/docker/docker_parameters.h"
 #include "core/agent/docker/env_file.h"
-#include "core/agent/docker/lint.h"
-#include "core/agent/docker/values.h"
+#include "core/launch_spec/docker_parameters.h"
+#include "core/launch_spec/lint.h"
+#include "core/launch_spec/values.h"
 
-namespace quorate::agent {
+namespace quorate::launch_spec {
 namespace {
 
 using ::testing::AllOf;
@@ -124,4 +124,4 @@ TEST(EnvFile, OtherEncodingsAndLineEndsAreRefused) {
 }
 
 }  // namespace
-}  // namespace quorate::agent
+}  // namespace quorate::launch_spec

@@ -5,9 +5,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/agent/docker/values.h"
+#include "core/launch_spec/values.h"
 
-namespace quorate::agent {
+namespace quorate::launch_spec {
 
 absl::Status ParseEnvFile(absl::string_view text,
                           std::map<std::string, std::string>* variables) {
@@ -39,4 +39,4 @@ absl::Status ParseEnvFile(absl::string_view text,
   return absl::OkStatus();
 }
 
-}  // namespace quorate::agent
+}  // namespace quorate::launch_spec

@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 
-namespace quorate::agent {
+namespace quorate::launch_spec {
 
 // Adds the lines NAME=VALUE to `variables`; a later one replaces an earlier
 // one. Values are literal, including their quotes. A line with only a name sets
@@ -18,6 +18,6 @@ namespace quorate::agent {
 absl::Status ParseEnvFile(absl::string_view text,
                           std::map<std::string, std::string>* variables);
 
-}  // namespace quorate::agent
+}  // namespace quorate::launch_spec
 
 #endif  // QUORATE_CORE_AGENT_DOCKER_ENV_FILE_H_

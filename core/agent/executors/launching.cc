@@ -6,12 +6,12 @@
 #include "absl/strings/str_join.h"
 #include "core/agent/containerizer/executor_share.h"
 #include "core/agent/containerizer/persistent_volumes.h"
-#include "core/agent/docker/docker_parameters.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/api/task_validation.h"
 #include "core/auth/token.h"
 #include "core/auth/view_filter.h"
 #include "core/flags/values.h"
+#include "core/launch_spec/docker_parameters.h"
 #include "core/launch_spec/image_health.h"
 #include "core/launch_spec/service.h"
 #include "core/v0/agent_id.h"
@@ -232,7 +232,8 @@ absl::Status CheckLaunchable(const AgentOptions& options,
   const absl::Status checked = containerizer.Check(ConfigOf(task, executor));
   if (!checked.ok() || !is_new || !task.has_executor()) return checked;
   // The containerizer reports malformed parameters.
-  const auto parameters = ParseDockerParameters(executor.container());
+  const auto parameters =
+      launch_spec::ParseDockerParameters(executor.container());
   if (parameters.ok() && parameters->stop_timeout_seconds.has_value()) {
     return absl::InvalidArgumentError(
         "Docker parameter 'stop-timeout' does not apply to an executor, which "
@@ -252,13 +253,13 @@ std::string UserOf(const mesos::v1::FrameworkInfo& framework,
 }
 
 void AddDockerKillPolicy(const AgentOptions& options, TaskInfo* task) {
-  if (!IsDockerType(task->container()) ||
+  if (!launch_spec::IsDockerType(task->container()) ||
       task->kill_policy().has_grace_period()) {
     return;
   }
   std::optional<io::Duration> grace = options.isolation.docker_stop_timeout;
   // CheckLaunchable reports malformed parameters.
-  const auto parameters = ParseDockerParameters(task->container());
+  const auto parameters = launch_spec::ParseDockerParameters(task->container());
   if (parameters.ok() && parameters->stop_timeout_seconds.has_value()) {
     const int seconds = *parameters->stop_timeout_seconds;
     grace = seconds < 0 ? kMaxGracePeriod : std::chrono::seconds(seconds);
@@ -314,7 +315,7 @@ ContainerConfig MakeContainerConfig(const AgentOptions& options,
       if (network.name().starts_with('/')) config.command.clear_uris();
     }
     config.task_has_image = HasImage(task.container());
-    config.task_is_docker = IsDockerType(task.container());
+    config.task_is_docker = launch_spec::IsDockerType(task.container());
   }
   return config;
 }

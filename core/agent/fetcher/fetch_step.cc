@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
+#include "core/launch_spec/annotate.h"
 #include "core/metrics/metrics.h"
 #include "core/overlay/names.h"
 #include "io/status_macros.h"
@@ -36,7 +36,8 @@ FetchStep::FetchStep(io::Environment& environment, FetcherOptions options,
 
 absl::Status FetchStep::Check(const ContainerConfig& config) const {
   for (const auto& uri : config.command.uris()) {
-    ASSIGN_OR_RETURN(const auto item, PlanFetch(uri, options_.frameworks_home));
+    ASSIGN_OR_RETURN(const auto item,
+                     launch_spec::PlanFetch(uri, options_.frameworks_home));
   }
   return absl::OkStatus();
 }
@@ -52,7 +53,7 @@ void FetchStep::Prepare(Launch& launch, Done done) {
   if (config.command.uris().empty() || fetched) return done(absl::OkStatus());
   Fetch fetch{.user = config.user, .sandbox = SandboxOf(launch)};
   for (const auto& uri : config.command.uris()) {
-    auto item = PlanFetch(uri, options_.frameworks_home);
+    auto item = launch_spec::PlanFetch(uri, options_.frameworks_home);
     if (!item.ok()) return done(item.status());
     fetch.items.push_back(*std::move(item));
   }
@@ -127,7 +128,7 @@ void FetchStep::FetchNext(const std::string& id) {
 
 void FetchStep::Install(const std::string& id, const std::string& cache_file) {
   Fetch& fetch = fetches_.at(id);
-  const FetchItem& item = fetch.items.front();
+  const launch_spec::FetchItem& item = fetch.items.front();
   fetch.job = fetcher_->Fetch(
       SourceOf(fetch), cache_file, {fetch.sandbox, item.file, item.action},
       [this, id](const absl::Status& status) { OnFetched(id, status); });
@@ -136,11 +137,11 @@ void FetchStep::Install(const std::string& id, const std::string& cache_file) {
 void FetchStep::OnFetched(const std::string& id, const absl::Status& status) {
   // A damaged archive must not fail every later launch from the cache.
   cache_.Release(id, /*discard=*/!status.ok());
-  std::deque<FetchItem>& items = fetches_.at(id).items;
+  std::deque<launch_spec::FetchItem>& items = fetches_.at(id).items;
   if (!status.ok()) {
-    const std::string uri = RedactUri(items.front().source);
-    return Finish(
-        id, Annotate(absl::StrCat("Failed to fetch '", uri, "'"), status));
+    const std::string uri = launch_spec::RedactUri(items.front().source);
+    return Finish(id, launch_spec::Annotate(
+                          absl::StrCat("Failed to fetch '", uri, "'"), status));
   }
   items.pop_front();
   FetchNext(id);

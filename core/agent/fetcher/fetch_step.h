@@ -14,8 +14,8 @@
 
 #include "core/agent/containerizer/launch_step.h"
 #include "core/agent/fetcher/fetch_cache.h"
-#include "core/agent/fetcher/uri.h"
 #include "core/agent/launch_steps/options.h"
+#include "core/launch_spec/uri.h"
 #include "io/environment.h"
 #include "io/fetcher.h"
 
@@ -38,7 +38,7 @@ class FetchStep final : public LaunchStep {
   struct Fetch {
     std::string user;
     io::SandboxPath sandbox;
-    std::deque<FetchItem> items;  // The first is in progress.
+    std::deque<launch_spec::FetchItem> items;  // The first is in progress.
     std::unique_ptr<io::Job> job;
     Done done;
     std::string network_namespace;  // Both as in io::FetchSource.

@@ -1,10 +1,10 @@
-#include "core/agent/fetcher/uri.h"
+#include "core/launch_spec/uri.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-namespace quorate::agent {
+namespace quorate::launch_spec {
 namespace {
 
 using Action = io::FetchTarget::Action;
@@ -48,4 +48,4 @@ TEST(RedactUri, DropsCredentialsAndTheQuery) {
 }
 
 }  // namespace
-}  // namespace quorate::agent
+}  // namespace quorate::launch_spec

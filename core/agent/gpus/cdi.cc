@@ -12,6 +12,7 @@
 #include "absl/strings/strip.h"
 #include "core/agent/launch_steps/disk_queue.h"
 #include "core/json/copy.h"
+#include "core/launch_spec/annotate.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -171,8 +172,9 @@ absl::StatusOr<std::vector<Gpu>> ReadGpus(io::Disk& disk,
     for (const std::string& name : *names) {
       if (!name.ends_with(".json") && !name.ends_with(".yaml")) continue;
       const std::string path = absl::StrCat(directory, "/", name);
-      RETURN_IF_ERROR(Annotate("Cannot use the CDI file " + path,
-                               ReadCdiFile(disk, files, path, listed)));
+      RETURN_IF_ERROR(
+          launch_spec::Annotate("Cannot use the CDI file " + path,
+                                ReadCdiFile(disk, files, path, listed)));
     }
   }
   std::map<std::set<std::string>, const Gpu*> distinct;

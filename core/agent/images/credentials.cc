@@ -108,7 +108,7 @@ std::string CredentialsForRegistry(absl::string_view config,
 std::string StoredOrOwnCredentials(absl::string_view stored,
                                    const std::string& own,
                                    absl::string_view registry) {
-  // An older master passes on what a framework sends, so helpers are removed.
+  // A credential helper is a program, so only the agent's own file may name it.
   const std::string login = CredentialsForRegistry(
       ParseDockerConfig(stored, CredentialSource::kTask).value_or(""),
       registry);

@@ -34,7 +34,7 @@ std::string StoredOrOwnCredentials(absl::string_view stored,
 
 // Whose stored images a task may use, whatever has become of their logins.
 struct ImageRights {
-  std::string team;  // Empty if the task has none, or the masters are of 3.2.
+  std::string team;  // Empty if the task has none.
   // Whether the task's credentials are ones that any task could pull with.
   bool shared_login = false;
   // Identifies the task's app, pod or job. Empty if it has none.

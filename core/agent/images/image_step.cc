@@ -11,9 +11,10 @@
 #include "absl/strings/str_split.h"
 #include "core/agent/images/credentials.h"
 #include "core/agent/images/kept_roots.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/client/tasks.h"
+#include "core/launch_spec/annotate.h"
+#include "core/launch_spec/docker_parameters.h"
 #include "core/metrics/metrics.h"
 #include "core/wire/built_images.h"
 #include "io/status_macros.h"
@@ -61,7 +62,7 @@ std::shared_ptr<const mesos::v1::HealthCheck> HealthCheckOf(
 absl::StatusOr<ImageStore::Request> RequestOf(const ContainerInfo& container,
                                               const ImageOptions& options) {
   const Image& image = container.mesos().image();
-  const bool docker = IsDockerType(container);
+  const bool docker = launch_spec::IsDockerType(container);
   if (!docker && image.type() != Image::DOCKER) {
     return absl::UnimplementedError(
         "Images of type APPC are not supported; use a Docker or OCI image");
@@ -123,7 +124,7 @@ absl::StatusOr<std::string> CredentialsOf(io::Disk& disk,
     return request.credentials;
   const Image::Docker& image = container.mesos().image().docker();
   absl::StatusOr<std::string> text;
-  if (IsDockerType(container)) {
+  if (launch_spec::IsDockerType(container)) {
     text = ReadFetchedConfig(disk, sandbox);
     if (absl::IsNotFound(text.status())) return request.credentials;
   } else if (image.has_config()) {
@@ -166,7 +167,8 @@ ImageStep::ImageStep(io::Environment& environment, ProvisioningOptions options,
 
 absl::Status ImageStep::Check(const ContainerConfig& config) const {
   if (!HasImage(config.container)) return absl::OkStatus();
-  if (IsDockerType(config.container) && !options_.images.docker_containerizer) {
+  if (launch_spec::IsDockerType(config.container) &&
+      !options_.images.docker_containerizer) {
     return absl::FailedPreconditionError(
         "This agent does not run containers of type DOCKER; start it with "
         "--containerizers=docker,mesos, or use type MESOS with an image");
@@ -179,12 +181,14 @@ absl::Status ImageStep::Check(const ContainerConfig& config) const {
   }
   ASSIGN_OR_RETURN(const auto request,
                    RequestOf(config.container, options_.images));
-  return Annotate("This agent cannot run images", backend_->CheckAvailable());
+  return launch_spec::Annotate("This agent cannot run images",
+                               backend_->CheckAvailable());
 }
 
 // A container of type DOCKER may fetch its registry credentials.
 bool ImageStep::MayOverlap(const Launch& launch, Stage earlier) const {
-  return earlier == Stage::kFetch && !IsDockerType(launch.config.container);
+  return earlier == Stage::kFetch &&
+         !launch_spec::IsDockerType(launch.config.container);
 }
 
 void ImageStep::Prepare(Launch& launch, Done done) {
@@ -215,7 +219,7 @@ void ImageStep::FindRootChanges(std::vector<Launch*> launches,
                                 std::function<void()> done) {
   std::erase_if(launches, [](const Launch* launch) {
     const ContainerInfo& container = launch->config.container;
-    return !HasImage(container) || IsDockerType(container);
+    return !HasImage(container) || launch_spec::IsDockerType(container);
   });
   if (launches.empty()) return done();
   std::vector<std::string> bundles;
@@ -270,8 +274,8 @@ void ImageStep::Acquire(const std::string& id, const Launch& launch,
        request = *request](absl::StatusOr<std::string> credentials) {
         if (!is_wanted()) return;
         if (!credentials.ok()) {
-          return done(Annotate("Cannot use the registry credentials",
-                               credentials.status()));
+          return done(launch_spec::Annotate(
+              "Cannot use the registry credentials", credentials.status()));
         }
         ImageStore::Request complete = request;
         complete.rights.shared_login &= *credentials == request.credentials;
@@ -367,7 +371,8 @@ void ImageStep::Mount(const std::string& id, const StoredImage& image) {
                        : KeptRoots(disk, options_)
                              .Mount(*backend_, layers, bundle, identity);
         }
-        return Annotate("Cannot provide the root file system", status);
+        return launch_spec::Annotate("Cannot provide the root file system",
+                                     status);
       },
       [this, launch, done = std::move(acquiring_.extract(id).mapped().done)](
           const absl::Status& mounted) {
@@ -477,8 +482,8 @@ void ImageStep::Open(Done done) {
       },
       [this, done = std::move(done)](const Images& images) {
         if (!images.ok()) {
-          return done(
-              Annotate("Cannot tell which images are in use", images.status()));
+          return done(launch_spec::Annotate(
+              "Cannot tell which images are in use", images.status()));
         }
         for (const auto& [id, image] : *images) {
           if (survivors_.contains(id)) store_.Retain(id, image);

@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/agent/images/credentials.h"
 #include "core/agent/images/pull_messages.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/base/logging.h"
+#include "core/launch_spec/annotate.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -101,20 +101,21 @@ void ImageStore::Retain(const std::string& container_id, StoredImage image) {
 }
 
 void ImageStore::Open(std::function<void(absl::Status)> done) {
-  queue_.Run([this](io::Disk& disk) { return files_.Open(disk); },
-             [this, done = std::move(done)](
-                 const absl::StatusOr<std::vector<StoredImage>>& images) {
-               if (images.ok() && !std::exchange(open_, true)) {
-                 for (const StoredImage& image : *images) {
-                   last_sequence_ = std::max(last_sequence_, image.sequence());
-                   images_[StoreFiles::NameOf(image)] = {
-                       image, environment_.clock().Now()};
-                 }
-                 ScheduleCollection();
-               }
-               done(Annotate("Cannot open the image store " + files_.root(),
-                             images.status()));
-             });
+  queue_.Run(
+      [this](io::Disk& disk) { return files_.Open(disk); },
+      [this, done = std::move(done)](
+          const absl::StatusOr<std::vector<StoredImage>>& images) {
+        if (images.ok() && !std::exchange(open_, true)) {
+          for (const StoredImage& image : *images) {
+            last_sequence_ = std::max(last_sequence_, image.sequence());
+            images_[StoreFiles::NameOf(image)] = {image,
+                                                  environment_.clock().Now()};
+          }
+          ScheduleCollection();
+        }
+        done(launch_spec::Annotate(
+            "Cannot open the image store " + files_.root(), images.status()));
+      });
 }
 
 void ImageStore::Acquire(const std::string& container_id, Request request,

@@ -98,7 +98,7 @@ TEST(ImageRights, OnlyTheClustersLoginsAreShared) {
   EXPECT_FALSE(RightsOf(kStored, "own.test").shared_login);
   EXPECT_TRUE(RightsOf(kStored, "all.test").shared_login);
   EXPECT_TRUE(RightsOf(kStored, "public.test").shared_login);
-  // A master of 3.2 does not say whose login it sends.
+  // A login is private unless it is listed as shared.
   EXPECT_FALSE(RightsOf(R"({"auths":{"a.test":{}}})", "a.test").shared_login);
 }
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/launch_steps/annotate.h"
+#include "core/launch_spec/annotate.h"
 
 namespace quorate::agent {
 
@@ -45,8 +45,8 @@ void LayerUnpacker::OnUnpacked(const std::string& hex,
 
 void LayerUnpacker::Finish(const std::string& hex, const absl::Status& status) {
   const auto node = layers_.extract(hex);
-  const absl::Status result =
-      Annotate(absl::StrCat("cannot unpack layer ", hex.substr(0, 12)), status);
+  const absl::Status result = launch_spec::Annotate(
+      absl::StrCat("cannot unpack layer ", hex.substr(0, 12)), status);
   for (const Done& done : node.mapped().waiters) done(result);
 }
 

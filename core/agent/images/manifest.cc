@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/images/reference.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/json/value.h"
+#include "core/launch_spec/annotate.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -56,7 +56,7 @@ absl::Status AddLayers(const json::Value& manifest, StoredImage* image) {
   std::vector<std::string> layers;
   for (const json::Value& descriptor : descriptors) {
     const absl::StatusOr<std::string> hex = HexDigest(descriptor);
-    if (!hex.ok()) return Annotate("invalid layer", hex.status());
+    if (!hex.ok()) return launch_spec::Annotate("invalid layer", hex.status());
     std::erase(layers, *hex);
     layers.push_back(*hex);
   }
@@ -97,19 +97,21 @@ absl::StatusOr<StoredImage> ReadImageLayout(io::Disk& disk,
                                             const std::string& layout_directory,
                                             const std::string& blob_directory) {
   const auto index = ReadJson(disk, layout_directory + "/index.json");
-  if (!index.ok()) return Annotate("cannot read the index", index.status());
+  if (!index.ok())
+    return launch_spec::Annotate("cannot read the index", index.status());
   const json::Value& descriptor = (*index)["manifests"][size_t{0}];
   const auto manifest =
       ReadBlob(disk, blob_directory, descriptor, absl::StatusCode::kAborted);
   if (!manifest.ok()) {
-    return Annotate("cannot read the manifest", manifest.status());
+    return launch_spec::Annotate("cannot read the manifest", manifest.status());
   }
   if ((*manifest)["schemaVersion"].AsInt() == 1) {
     return absl::UnimplementedError("its manifest has Docker's schema 1");
   }
   const auto document = ReadBlob(disk, blob_directory, (*manifest)["config"]);
   if (!document.ok()) {
-    return Annotate("cannot read the configuration", document.status());
+    return launch_spec::Annotate("cannot read the configuration",
+                                 document.status());
   }
   const absl::string_view os = (*document)["os"].AsString();
   if (!os.empty() && os != "linux") {

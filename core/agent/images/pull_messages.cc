@@ -49,7 +49,6 @@ std::string AdviceFor(absl::string_view error, const ImageReference& image,
             : "the registry requires a login; add credentials for ",
         image.registry, has_credentials ? " in " : " to ", kWhereCredentialsGo);
   }
-  // Marathon 3.3 searches for the first clauses of the next two.
   if (IsUntrustedServer(error)) {
     return "the registry has no trusted certificate; install its certificate "
            "authority on the agent, or add it to --insecure_registries";

@@ -5,8 +5,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/disk_queue.h"
+#include "core/launch_spec/annotate.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -58,8 +58,8 @@ absl::StatusOr<std::vector<StoredImage>> StoreFiles::Open(io::Disk& disk) {
   if (lock_ == nullptr) {
     auto lock = disk.Lock(root_ + "/lock");
     if (!lock.ok()) {
-      return Annotate("each agent needs a --docker_store_dir of its own",
-                      lock.status());
+      return launch_spec::Annotate(
+          "each agent needs a --docker_store_dir of its own", lock.status());
     }
     lock_ = *std::move(lock);
   }

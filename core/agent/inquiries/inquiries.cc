@@ -11,6 +11,7 @@
 #include "core/agent/operations/volume_users.h"
 #include "core/agent/overlay/overlay_member.h"
 #include "core/agent/volumes/written_files.h"
+#include "core/launch_spec/docker_parameters.h"
 #include "core/volume_protocol/inquiry/channel.h"
 #include "core/volume_protocol/name.h"
 
@@ -83,7 +84,7 @@ Launch SuccessorOf(const Launch& running,
   next.config.uses_image_health = image.uses_health();
   next.stored_logins = image.stored_logins();
   mesos::v1::ContainerInfo& container = next.config.container;
-  if (IsDockerType(container)) {
+  if (launch_spec::IsDockerType(container)) {
     container.mutable_docker()->set_image(image.name());
     container.mutable_docker()->set_force_pull_image(image.force_pull());
   } else {
@@ -248,7 +249,8 @@ Answer Inquiries::Pull(const std::string& framework_id,
     if (!progress.ok()) {
       answer = ErrorAnswer(progress.status().message());
       answer.set_used_own_logins(
-          image.has_owner() && !IsDockerType(next.config.container) &&
+          image.has_owner() &&
+          !launch_spec::IsDockerType(next.config.container) &&
           image.has_pull_secret() == image.has_pull_config());
       return answer;
     }

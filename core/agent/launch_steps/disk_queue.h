@@ -13,7 +13,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/agent/launch_steps/annotate.h"  // IWYU pragma: export
 #include "io/environment.h"
 
 namespace quorate::agent {

@@ -10,7 +10,7 @@ namespace quorate::agent {
 using mesos::v1::ContainerInfo;
 
 bool HasImage(const ContainerInfo& container) {
-  return IsDockerType(container) || container.mesos().has_image();
+  return launch_spec::IsDockerType(container) || container.mesos().has_image();
 }
 
 io::SandboxPath SandboxOf(const Launch& launch) {

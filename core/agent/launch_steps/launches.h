@@ -17,9 +17,6 @@
 
 namespace quorate::agent {
 
-using launch_spec::IsDockerType;
-using launch_spec::NormalizePath;
-
 bool HasImage(const mesos::v1::ContainerInfo& container);
 
 // The container's sandbox, relative to that of its executor.

@@ -52,7 +52,6 @@ VolumeService::VolumeService(Context context)
 }
 
 bool VolumeService::OnMessage(const wire::FrameworkMessage& message) {
-  // A master of an earlier release does not say who is asking.
   volumes::Request request;
   if (message.executor_id().value() != volumes::kChannel ||
       !message.has_sender() || !request.ParseFromString(message.data())) {

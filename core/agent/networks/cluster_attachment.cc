@@ -5,6 +5,7 @@
 #include "core/agent/networks/cni.h"
 #include "core/agent/networks/default_dns.h"
 #include "core/json/value.h"
+#include "core/launch_spec/docker_parameters.h"
 #include "core/overlay/names.h"
 
 namespace quorate::agent {
@@ -14,7 +15,7 @@ constexpr uint64_t kNetAdminBit = uint64_t{1} << 12;
 
 // A container that can change its routes may have a VPN, which the host's
 // queries would bypass.
-bool AsksItsServersItself(const DockerParameters& given) {
+bool AsksItsServersItself(const launch_spec::DockerParameters& given) {
   return !given.dns_servers.empty() &&
          (given.privileged || (given.added_capabilities & kNetAdminBit) != 0);
 }
@@ -57,7 +58,7 @@ absl::StatusOr<overlay::LocalTask> LocalTaskOf(
     task.ports.push_back(
         {port.protocol(), port.host_port(), port.container_port()});
   }
-  const DockerParameters& given = plan.parameters;
+  const launch_spec::DockerParameters& given = plan.parameters;
   task.names = {
       .networks = plan.cluster_networks,
       .servers = given.dns_servers,

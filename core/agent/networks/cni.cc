@@ -9,9 +9,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/networks/network_plan.h"
 #include "core/json/copy.h"
+#include "core/launch_spec/annotate.h"
 #include "core/overlay/addresses.h"
 #include "io/status_macros.h"
 
@@ -61,7 +61,8 @@ absl::StatusOr<std::string> ChooseBridgeSubnet(io::Disk& disk,
   if (options.bridge_subnet != NetworkOptions().bridge_subnet)
     return options.bridge_subnet;
   const auto routes = ReadHostRoutes(disk);
-  if (!routes.ok()) return Annotate("cannot read the routes", routes.status());
+  if (!routes.ok())
+    return launch_spec::Annotate("cannot read the routes", routes.status());
   std::vector<std::string> unused;
   for (const char* subnet : {options.bridge_subnet.c_str(), "172.30.240.0/20",
                              "192.168.240.0/20", "10.199.240.0/20"}) {
@@ -151,7 +152,8 @@ absl::StatusOr<std::string> FindCniNetwork(io::Disk& disk,
   if (!options.cni_config_dir.empty())
     files = disk.List(options.cni_config_dir);
   if (!files.ok()) {
-    return Annotate("cannot read --network_cni_config_dir", files.status());
+    return launch_spec::Annotate("cannot read --network_cni_config_dir",
+                                 files.status());
   }
   std::vector<std::string> known = {kBridgeNetwork};
   std::string problems;

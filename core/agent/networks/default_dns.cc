@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/docker/values.h"
 #include "core/agent/networks/network_plan.h"
 #include "core/json/value.h"
+#include "core/launch_spec/values.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -33,12 +33,12 @@ absl::Status ReadDnsSettings(const json::Value& dns, DefaultDns* entry) {
                                                            : entry->search;
     for (const json::Value& item :
          is_domain ? json::Value::Array{value} : value.items()) {
-      if (IsWord(words.emplace_back(item.AsString()))) continue;
+      if (launch_spec::IsWord(words.emplace_back(item.AsString()))) continue;
       return Expected(absl::StrCat("strings without spaces in \"", key, "\""));
     }
   }
   if (entry->servers.empty() ||
-      !std::ranges::all_of(entry->servers, IsIpAddress)) {
+      !std::ranges::all_of(entry->servers, launch_spec::IsIpAddress)) {
     return Expected("IP addresses in each entry's dns.nameservers");
   }
   return absl::OkStatus();

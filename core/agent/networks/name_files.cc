@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "core/agent/docker/values.h"
 #include "core/json/value.h"
+#include "core/launch_spec/values.h"
 #include "core/overlay/names.h"
 #include "core/overlay/resolver/resolv_conf.h"
 
@@ -65,7 +65,7 @@ std::vector<std::string> NameServersOf(absl::string_view resolv_conf) {
   Words servers = Resolver::Parse(resolv_conf, /*keep_loopback=*/true).servers;
   // The C library skips a malformed address too.
   std::erase_if(servers, [](const std::string& server) {
-    return !IsIpAddress(server.substr(0, server.find('%')));
+    return !launch_spec::IsIpAddress(server.substr(0, server.find('%')));
   });
   return servers;
 }
@@ -95,7 +95,7 @@ std::string HostsFile(const NameSources& sources) {
   std::string names = sources.hostname;
   const auto& sysctls = sources.parameters.sysctls;
   if (const auto domain = sysctls.find("kernel.domainname");
-      domain != sysctls.end() && IsWord(domain->second))
+      domain != sysctls.end() && launch_spec::IsWord(domain->second))
     names = absl::StrCat(names, ".", domain->second, " ", names);
   for (const std::string& address :
        sources.addresses.empty() ? Words{"127.0.1.1"} : sources.addresses) {
@@ -132,7 +132,7 @@ std::string ResolvConf(const NameSources& sources) {
   const json::Value& dns = result["dns"];
   resolver.Override({WordsOf(dns["nameservers"]), WordsOf(dns["search"]),
                      WordsOf(dns["options"])});
-  const DockerParameters& parameters = sources.parameters;
+  const launch_spec::DockerParameters& parameters = sources.parameters;
   resolver.Override(
       {parameters.dns_servers, parameters.dns_search, parameters.dns_options});
   if (!sources.cluster_domains.empty())

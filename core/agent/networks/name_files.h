@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/agent/docker/docker_parameters.h"
 #include "core/agent/launch_steps/options.h"
+#include "core/launch_spec/docker_parameters.h"
 
 namespace quorate::agent {
 
@@ -18,7 +18,7 @@ struct NameSources {
   std::vector<std::string> addresses;  // The container's.
   // The result of the CNI plugin. Its "dns" replaces the host's settings.
   std::string cni_result;
-  DockerParameters parameters;  // These replace both.
+  launch_spec::DockerParameters parameters;  // These replace both.
 
   // The host's files.
   std::string hosts;

@@ -6,9 +6,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/disk_queue.h"
 #include "core/agent/networks/cni.h"
+#include "core/launch_spec/annotate.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -41,11 +41,13 @@ absl::StatusOr<NetworkRecord> NetworkFiles::Create(
       network.set_name("cluster");
       network.clear_port_mappings();  // They are in the agent's own table.
     }
-    if (!configuration.ok()) return Annotate(context, configuration.status());
+    if (!configuration.ok())
+      return launch_spec::Annotate(context, configuration.status());
     auto attachment =
         PlanAttachment(*configuration, network,
                        absl::StrCat("eth", record.attachments_size()));
-    if (!attachment.ok()) return Annotate(context, attachment.status());
+    if (!attachment.ok())
+      return launch_spec::Annotate(context, attachment.status());
     *record.add_attachments() = *std::move(attachment);
   }
   absl::Status status = disk.MakeDirectories(Directory(id));
@@ -59,7 +61,7 @@ absl::StatusOr<NetworkRecord> NetworkFiles::Create(
     if (status.ok()) status = Save(disk, id, record);
   }
   if (!status.ok())
-    return Annotate("Cannot create a network namespace", status);
+    return launch_spec::Annotate("Cannot create a network namespace", status);
   return record;
 }
 

@@ -20,6 +20,7 @@
 #include "core/agent/networks/network_files.h"
 #include "core/agent/networks/network_plan.h"
 #include "core/agent/networks/plugin_runner.h"
+#include "core/launch_spec/docker_parameters.h"
 #include "io/container_networks.h"
 #include "io/environment.h"
 #include "io/host_network.h"
@@ -59,7 +60,7 @@ class NetworkStep final : public LaunchStep {
     std::vector<std::string> cluster_networks;
     // The sandbox of the container that created this namespace.
     std::string sandbox;
-    DockerParameters parameters;  // The parameters of that container.
+    launch_spec::DockerParameters parameters;  // Those of that container.
   };
   // A container whose /etc/hosts lists the aliases on its networks.
   struct HostsReader {

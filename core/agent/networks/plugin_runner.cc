@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/networks/cni.h"
 #include "core/http/timeout.h"
 #include "core/json/value.h"
+#include "core/launch_spec/annotate.h"
 
 namespace quorate::agent {
 
@@ -100,11 +100,13 @@ void PluginRunner::OnResult(const Sequence* finished,
   const bool adding = sequence->call.command == Command::kAdd;
   absl::Status status = output.status();
   if (status.ok() && adding) {
-    status = Annotate("its result is not JSON", json::Parse(*output).status());
+    status = launch_spec::Annotate("its result is not JSON",
+                                   json::Parse(*output).status());
   }
-  status = Annotate(absl::StrCat("CNI plugin '", plugin, "' of network '",
-                                 attachment.network(), "' failed"),
-                    status);
+  status = launch_spec::Annotate(
+      absl::StrCat("CNI plugin '", plugin, "' of network '",
+                   attachment.network(), "' failed"),
+      status);
   if (status.ok() && adding) {
     attachment.set_result(*output);
     attachment.mutable_plugins(j)->set_added(true);

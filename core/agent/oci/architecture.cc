@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/agent/launch_steps/launches.h"
+#include "core/launch_spec/values.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -29,7 +30,8 @@ std::vector<std::string> ProgramPathsOf(const OciContainer& oci) {
   if (!absl::StrContains(program, '/') && oci.environment.contains("PATH"))
     paths = absl::StrSplit(oci.environment.at("PATH"), ':');
   for (std::string& path : paths)
-    path = NormalizePath(absl::StrCat("/", path, "/", program)).value_or("/");
+    path = launch_spec::NormalizePath(absl::StrCat("/", path, "/", program))
+               .value_or("/");
   return paths;
 }
 

@@ -10,13 +10,15 @@
 #include "absl/strings/str_cat.h"
 #include "core/agent/docker/env_file.h"
 #include "core/agent/images/image_step.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/disk_queue.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/oci/architecture.h"
 #include "core/agent/oci/image_volumes.h"
 #include "core/agent/oci/seccomp.h"
 #include "core/agent/volumes/volume_plan.h"
+#include "core/launch_spec/annotate.h"
+#include "core/launch_spec/docker_parameters.h"
+#include "core/launch_spec/values.h"
 #include "core/volume_protocol/name.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
@@ -82,7 +84,7 @@ absl::StatusOr<std::vector<std::string>> BundleWriter::WriteConfig(
   RETURN_IF_ERROR(CheckArchitecture(disk_, image.platform(), host.architecture,
                                     bundle_ + "/rootfs", plan.oci));
   ASSIGN_OR_RETURN(unmounted_volumes_, CheckImageVolumes(image, plan.oci));
-  if (IsDockerType(plan.config.container)) {
+  if (launch_spec::IsDockerType(plan.config.container)) {
     RETURN_IF_ERROR(AddDockerDefaults(image, host, &plan));
   }
   RETURN_IF_ERROR(AddDevices(&plan));
@@ -91,8 +93,8 @@ absl::StatusOr<std::vector<std::string>> BundleWriter::WriteConfig(
     RETURN_IF_ERROR(MakeMountPoint(disk_, pin));
   }
   RETURN_IF_ERROR(AddUser(image, &plan));
-  RETURN_IF_ERROR(Annotate("Cannot initialize a named volume",
-                           InitializeNamedVolumes(plan)));
+  RETURN_IF_ERROR(launch_spec::Annotate("Cannot initialize a named volume",
+                                        InitializeNamedVolumes(plan)));
   FindMountedFiles(disk_, &plan.oci);
   stop_signal_ = plan.stop_signal;
 
@@ -110,10 +112,11 @@ absl::Status BundleWriter::AddEnvFiles(ContainerPlan* plan) {
   std::map<std::string, std::string> variables;
   for (const io::SandboxPath& path : plan->env_files) {
     const auto text = runtime_.ReadFileAs(path, plan->config.user);
-    RETURN_IF_ERROR(
-        Annotate(absl::StrCat("Cannot read the env-file ", path.ToString(),
-                              " as the task's user"),
-                 text.ok() ? ParseEnvFile(*text, &variables) : text.status()));
+    RETURN_IF_ERROR(launch_spec::Annotate(
+        absl::StrCat("Cannot read the env-file ", path.ToString(),
+                     " as the task's user"),
+        text.ok() ? launch_spec::ParseEnvFile(*text, &variables)
+                  : text.status()));
   }
   plan->oci.environment.merge(variables);
   return absl::OkStatus();
@@ -128,8 +131,9 @@ absl::Status BundleWriter::AddDockerDefaults(const StoredImage& image,
   for (const std::string& volume : image.volumes()) {
     const std::string context =
         absl::StrCat("Cannot provide the image's VOLUME '", volume, "'");
-    const absl::StatusOr<std::string> path = NormalizePath("/" + volume);
-    if (!path.ok()) return Annotate(context, path.status());
+    const absl::StatusOr<std::string> path =
+        launch_spec::NormalizePath("/" + volume);
+    if (!path.ok()) return launch_spec::Annotate(context, path.status());
     if (*path == "/" || IsMounted(oci, *path)) continue;
     const auto directory = runtime_.MakeImageDirectory(bundle_, *path);
     if (absl::IsNotFound(directory.status())) {
@@ -139,7 +143,8 @@ absl::Status BundleWriter::AddDockerDefaults(const StoredImage& image,
                    << directory.status();
       continue;
     }
-    if (!directory.ok()) return Annotate(context, directory.status());
+    if (!directory.ok())
+      return launch_spec::Annotate(context, directory.status());
     // A mount of its own keeps the directory writable.
     if (oci.read_only_root) oci.mounts.push_back({*directory, *path});
   }
@@ -255,14 +260,16 @@ absl::StatusOr<io::UserIds> BundleWriter::Resolve(
 }
 
 absl::Status BundleWriter::AddDevices(ContainerPlan* plan) {
-  std::vector<DockerParameters::Device> wanted = plan->parameters.devices;
+  std::vector<launch_spec::DockerParameters::Device> wanted =
+      plan->parameters.devices;
   if (plan->oci.privileged) wanted.push_back({"/dev", "/dev", "rwm"});
-  for (const DockerParameters::Device& device : wanted) {
+  for (const launch_spec::DockerParameters::Device& device : wanted) {
     auto nodes = runtime_.ListDevices(device.host_path);
     if (nodes.ok() && nodes->empty()) {
       nodes = absl::InvalidArgumentError(device.host_path + " is not a device");
     }
-    if (!nodes.ok()) return Annotate("Cannot add a device", nodes.status());
+    if (!nodes.ok())
+      return launch_spec::Annotate("Cannot add a device", nodes.status());
     for (io::DeviceNode& node : *nodes) {
       node.path.replace(0, device.host_path.size(), device.container_path);
       if (IsTerminalDevice(node.path)) continue;
@@ -282,7 +289,7 @@ absl::Status BundleWriter::AddSeccomp(const io::RuntimeHost& host,
         plan->deny_socketcall);
   }
   if (!profile.ok()) {
-    return Annotate(
+    return launch_spec::Annotate(
         absl::StrCat("Cannot use the seccomp profile ", plan->seccomp_profile,
                      " (see the agent's --seccomp_config_dir)"),
         profile.status());

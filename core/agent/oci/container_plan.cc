@@ -14,11 +14,11 @@
 #include "absl/strings/strip.h"
 #include "core/agent/containerizer/executor_share.h"
 #include "core/agent/containerizer/limits.h"
-#include "core/agent/docker/values.h"
 #include "core/agent/gpus/device_edits.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
+#include "core/launch_spec/annotate.h"
 #include "core/launch_spec/confinement.h"
+#include "core/launch_spec/values.h"
 #include "core/volume_protocol/name.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
@@ -49,7 +49,7 @@ bool IsConfined(const CommandInfo& command) {
 absl::Status PlanCapabilities(const io::Isolation& isolation,
                               const io::RuntimeHost& host,
                               ContainerPlan* plan) {
-  const DockerParameters& parameters = plan->parameters;
+  const launch_spec::DockerParameters& parameters = plan->parameters;
   io::Capabilities& capabilities = plan->oci.capabilities;
   const uint64_t standard = kDefaultCapabilities & host.capabilities;
   capabilities =
@@ -67,9 +67,9 @@ absl::Status PlanCapabilities(const io::Isolation& isolation,
         "flags restrict its capabilities");
   }
   if (added != kAll && (added & ~allowed) != 0) {
-    return absl::PermissionDeniedError(
-        absl::StrCat("This agent cannot grant ",
-                     CapabilityName(std::countr_zero(added & ~allowed))));
+    return absl::PermissionDeniedError(absl::StrCat(
+        "This agent cannot grant ",
+        launch_spec::CapabilityName(std::countr_zero(added & ~allowed))));
   }
   for (uint64_t* set : {&capabilities.effective, &capabilities.bounding}) {
     *set = added == kAll ? allowed & ~dropped : (*set & ~dropped) | added;
@@ -111,7 +111,7 @@ void PlanNamespaces(const Launch& launch, ContainerPlan* plan) {
   plan->init =
       !shared_pid &&
       plan->parameters.init.value_or(
-          !IsDockerType(launch.config.container) ||
+          !launch_spec::IsDockerType(launch.config.container) ||
           (launch.config.command.shell() && launch.config.command.has_value()));
   oci.hostname = launch.isolation.hostname;
   oci.shm_bytes = std::max(plan->parameters.shm_bytes,
@@ -181,9 +181,11 @@ void PlanEnvironment(const Launch& launch, const RuntimeOptions& options,
 absl::Status PlanEnvFiles(const Launch& launch, const RuntimeOptions& options,
                           ContainerPlan* plan) {
   for (const std::string& given : plan->parameters.env_files) {
-    const absl::StatusOr<std::string> normalized = NormalizePath(given);
+    const absl::StatusOr<std::string> normalized =
+        launch_spec::NormalizePath(given);
     if (!normalized.ok()) {
-      return Annotate("Cannot read an env-file", normalized.status());
+      return launch_spec::Annotate("Cannot read an env-file",
+                                   normalized.status());
     }
     absl::string_view path = *normalized;
     absl::ConsumePrefix(&path, options.sandbox_directory + "/");
@@ -197,7 +199,8 @@ absl::Status PlanEnvFiles(const Launch& launch, const RuntimeOptions& options,
 void PlanRlimits(const Launch& launch, const io::RuntimeHost& host,
                  ContainerPlan* plan) {
   std::map<int, io::Rlimit> rlimits;
-  if (IsDockerType(launch.config.container) && host.max_open_files > 0) {
+  if (launch_spec::IsDockerType(launch.config.container) &&
+      host.max_open_files > 0) {
     const uint64_t files = std::min(host.max_open_files, kDockerOpenFiles);
     rlimits[RLIMIT_NOFILE] = {RLIMIT_NOFILE, files, files};
   }
@@ -310,7 +313,7 @@ std::vector<std::string> ArgumentsOf(const ContainerPlan& plan,
   std::vector<std::string> given(command.arguments().begin(),
                                  command.arguments().end());
   if (!command.value().empty()) {
-    if (!IsDockerType(plan.config.container)) {
+    if (!launch_spec::IsDockerType(plan.config.container)) {
       // `arguments` starts with argv[0], which a runtime cannot set apart.
       given.resize(std::max<size_t>(given.size(), 1));
       given[0] = command.value();
@@ -330,11 +333,13 @@ std::vector<std::string> ArgumentsOf(const ContainerPlan& plan,
 }
 
 absl::Status ChooseStopSignal(const StoredImage& image, ContainerPlan* plan) {
-  if (!IsDockerType(plan->config.container)) return absl::OkStatus();
+  if (!launch_spec::IsDockerType(plan->config.container))
+    return absl::OkStatus();
   std::optional<int> signal = plan->parameters.stop_signal;
   if (!signal.has_value()) {
-    signal = image.stop_signal().empty() ? SIGTERM
-                                         : ParseSignal(image.stop_signal());
+    signal = image.stop_signal().empty()
+                 ? SIGTERM
+                 : launch_spec::ParseSignal(image.stop_signal());
   }
   if (!signal.has_value()) {
     return absl::InvalidArgumentError(absl::StrCat(
@@ -386,7 +391,7 @@ absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
                                             const RuntimeOptions& options,
                                             const io::RuntimeHost& host) {
   ASSIGN_OR_RETURN(auto parameters,
-                   ParseDockerParameters(launch.config.container));
+                   launch_spec::ParseDockerParameters(launch.config.container));
   ContainerPlan plan{.config = launch.config, .parameters = parameters};
   RETURN_IF_ERROR(PlanCapabilities(launch.isolation, host, &plan));
   if (IsInPod(launch) &&
@@ -448,7 +453,8 @@ absl::Status ApplyImage(const StoredImage& image, const RuntimeOptions& options,
 
   oci.directory = plan->parameters.workdir.empty() ? image.working_dir()
                                                    : plan->parameters.workdir;
-  if (oci.directory.empty() && !IsDockerType(plan->config.container)) {
+  if (oci.directory.empty() &&
+      !launch_spec::IsDockerType(plan->config.container)) {
     oci.directory = options.sandbox_directory;
   }
   if (!absl::StartsWith(oci.directory, "/")) oci.directory.insert(0, "/");
@@ -458,7 +464,7 @@ absl::Status ApplyImage(const StoredImage& image, const RuntimeOptions& options,
 UserChoice ChooseUser(const ContainerPlan& plan, const StoredImage& image) {
   const ContainerConfig& config = plan.config;
   const std::string& user = config.requested_user();
-  const bool docker = IsDockerType(config.container);
+  const bool docker = launch_spec::IsDockerType(config.container);
   // The image must not override a framework's user, except as in Docker.
   if (!IsRoot(user) && (!docker || plan.enforce_task_user)) {
     return {user, /*on_host=*/true};

@@ -10,10 +10,10 @@
 
 #include "absl/status/statusor.h"
 #include "core/agent/containerizer/launch_step.h"
-#include "core/agent/docker/docker_parameters.h"
 #include "core/agent/images/image.pb.h"
 #include "core/agent/launch_steps/options.h"
 #include "core/agent/oci/oci_spec.h"
+#include "core/launch_spec/docker_parameters.h"
 #include "io/container_runtime.h"
 #include "io/sandbox_path.h"
 
@@ -26,7 +26,7 @@ inline constexpr char kInitPath[] = "/dev/init";
 // work queue.
 struct ContainerPlan {
   ContainerConfig config;
-  DockerParameters parameters;
+  launch_spec::DockerParameters parameters;
   // Lacks whatever depends on the image or on the host's files.
   OciContainer oci;
   std::string seccomp_profile;  // A path. Empty: unconfined.

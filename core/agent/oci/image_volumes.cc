@@ -8,7 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/agent/launch_steps/launches.h"
+#include "core/launch_spec/docker_parameters.h"
 #include "core/launch_spec/scratch_paths.h"
+#include "core/launch_spec/values.h"
 
 namespace quorate::agent {
 namespace {
@@ -18,8 +20,9 @@ constexpr char kImageVolumesVariable[] =
 constexpr size_t kMaxVolumeListBytes = 512;
 
 bool CoversPath(const std::string& directory, const std::string& path) {
-  return absl::StartsWith(path + "/",
-                          NormalizePath(directory).value_or(directory) + "/");
+  return absl::StartsWith(
+      path + "/",
+      launch_spec::NormalizePath(directory).value_or(directory) + "/");
 }
 
 bool KeepsFilesOf(const OciContainer& oci, const std::string& path) {
@@ -36,7 +39,8 @@ bool IsMounted(const OciContainer& oci, const std::string& path) {
     return CoversPath(target, path);
   };
   return std::ranges::any_of(oci.mounts, covers, &io::Mount::target) ||
-         std::ranges::any_of(oci.tmpfs, covers, &DockerParameters::Tmpfs::path);
+         std::ranges::any_of(oci.tmpfs, covers,
+                             &launch_spec::DockerParameters::Tmpfs::path);
 }
 
 absl::StatusOr<std::string> CheckImageVolumes(const StoredImage& image,
@@ -44,7 +48,8 @@ absl::StatusOr<std::string> CheckImageVolumes(const StoredImage& image,
   std::vector<std::string> unmounted;
   bool keeps_files = false;
   for (const std::string& volume : image.volumes()) {
-    const std::string path = NormalizePath("/" + volume).value_or("/");
+    const std::string path =
+        launch_spec::NormalizePath("/" + volume).value_or("/");
     if (launch_spec::IsScratchPath(path)) continue;
     keeps_files |= KeepsFilesOf(oci, path);
     if (!IsMounted(oci, path)) unmounted.push_back(absl::CHexEscape(path));

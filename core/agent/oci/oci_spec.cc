@@ -112,7 +112,8 @@ void WriteUser(const io::UserIds& user, JsonWriter& writer) {
 void WriteCapabilities(const char* set, uint64_t mask, JsonWriter& writer) {
   writer.Key(set).StartArray();
   for (int number = 0; number < 64; ++number) {
-    const std::string name = mask >> number & 1 ? CapabilityName(number) : "";
+    const std::string name =
+        mask >> number & 1 ? launch_spec::CapabilityName(number) : "";
     if (!name.empty()) writer.String(name);
   }
   writer.EndArray();
@@ -135,7 +136,8 @@ void WriteProcess(const OciContainer& container, JsonWriter& writer) {
   }
   writer.EndObject().Key("rlimits").StartArray();
   for (const io::Rlimit& limit : container.rlimits) {
-    writer.StartObject().Key("type").String(RlimitName(limit.resource));
+    writer.StartObject().Key("type").String(
+        launch_spec::RlimitName(limit.resource));
     writer.Key("soft").Uint(limit.soft.value_or(UINT64_MAX));
     writer.Key("hard").Uint(limit.hard.value_or(UINT64_MAX)).EndObject();
   }

@@ -13,7 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/agent/docker/docker_parameters.h"
+#include "core/launch_spec/docker_parameters.h"
 #include "io/container_runtime.h"
 #include "io/isolation.h"
 
@@ -48,7 +48,7 @@ struct OciContainer {
   uint64_t shm_bytes = 0;  // 0: the default of 64 MB.
   std::string shared_shm;  // If not empty, is mounted on /dev/shm instead.
   std::vector<io::Mount> mounts;
-  std::vector<DockerParameters::Tmpfs> tmpfs;
+  std::vector<launch_spec::DockerParameters::Tmpfs> tmpfs;
   std::vector<Device> devices;
 
   std::string cgroup;

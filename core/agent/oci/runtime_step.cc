@@ -7,13 +7,14 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/oci/bundle_writer.h"
 #include "core/agent/oci/container_plan.h"
 #include "core/agent/oci/runtime_call.pb.h"
 #include "core/agent/volumes/volume_plan.h"
 #include "core/http/timeout.h"
+#include "core/launch_spec/annotate.h"
+#include "core/launch_spec/docker_parameters.h"
 #include "core/launch_spec/exec_request.h"
 #include "io/status_macros.h"
 
@@ -138,7 +139,8 @@ absl::StatusOr<ExecRequest> ExecRequestOf(const Launch& session,
   const std::string& approved = container.requested_user();
   if (!request.ok() || request->user.empty() || approved.empty() ||
       approved == "root" ||
-      (IsDockerType(container.container) && !options.docker_enforce_task_user))
+      (launch_spec::IsDockerType(container.container) &&
+       !options.docker_enforce_task_user))
     return request;
   return absl::PermissionDeniedError(
       absl::StrCat("The task is confined to the user '", approved,
@@ -205,8 +207,9 @@ absl::Status RuntimeStep::Check(const ContainerConfig& config) const {
   }
   if (!HasImage(config.container)) return absl::OkStatus();
   ASSIGN_OR_RETURN(const auto parameters,
-                   ParseDockerParameters(config.container));
-  return Annotate("This agent cannot run images", runtime_->Host().status());
+                   launch_spec::ParseDockerParameters(config.container));
+  return launch_spec::Annotate("This agent cannot run images",
+                               runtime_->Host().status());
 }
 
 void RuntimeStep::Prepare(Launch& launch, Done done) {
@@ -220,7 +223,7 @@ void RuntimeStep::Run(Launch& launch, Done done) {
   const absl::StatusOr<io::RuntimeHost> host = runtime_->Host();
   if (!host.ok()) return done(host.status());
   // Otherwise the task's user does not apply inside the container.
-  if (!IsDockerType(launch.config.container) ||
+  if (!launch_spec::IsDockerType(launch.config.container) ||
       options_.runtime.docker_enforce_task_user) {
     const absl::Status allowed =
         CheckHostVolumes(launch.config.image_user, launch.config);
@@ -363,7 +366,7 @@ void RuntimeStep::DeleteState(const std::string& id, Done done) {
   const auto finish = [this, id,
                        done = std::move(done)](const absl::Status& status) {
     const auto node = deletions_.extract(id);  // Owns this callback.
-    done(Annotate("cannot delete the runtime's state", status));
+    done(launch_spec::Annotate("cannot delete the runtime's state", status));
   };
   Deletion& deletion = deletions_[id];
   deletion.job = runtime_->Delete(options_.BundleDir(id), finish);

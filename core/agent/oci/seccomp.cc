@@ -10,9 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/agent/docker/docker_parameters.h"
 #include "core/json/copy.h"
 #include "core/json/value.h"
+#include "core/launch_spec/docker_parameters.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -179,7 +179,7 @@ absl::StatusOr<std::string> ConvertSeccompProfileFor(
                 .omits_x32 = restrict_as_docker && host.lacks_x32};
   for (int number = 0; number < 64; ++number) {
     if (capabilities >> number & 1) {
-      target.capabilities.insert(CapabilityName(number));
+      target.capabilities.insert(launch_spec::CapabilityName(number));
     }
   }
   std::set<std::string> restricted;

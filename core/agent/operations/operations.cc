@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "core/agent/checkpoint/records.h"
 #include "core/agent/containerizer/persistent_volumes.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/operations/volume_users.h"
 #include "core/base/mutation.h"
+#include "core/launch_spec/annotate.h"
 #include "core/resources/operations.h"
 #include "io/status_macros.h"
 
@@ -68,7 +68,7 @@ absl::Status Operations::Restore(ResourcesRecord record) {
   const std::string path = context_.store.paths().MetaReservations();
   const absl::StatusOr<Resources> stored =
       Resources::FromProto(record.resources());
-  if (!stored.ok()) return Annotate(path, stored.status());
+  if (!stored.ok()) return launch_spec::Annotate(path, stored.status());
   // The flag itself may name dynamic reservations; the record replaces them.
   const Resources available = WithoutOperations(configured_);
   const Resources needed = WithoutOperations(*stored);

@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/containerizer/persistent_volumes.h"
-#include "core/agent/launch_steps/annotate.h"
+#include "core/launch_spec/annotate.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -143,7 +143,8 @@ void VolumeStorage::CreateIfPossible() {
           const absl::Status status =
               CreateVolume(disk, work_dir_, volume, roots);
           if (!status.ok())
-            return Annotate("Cannot create " + Describe(volume), status);
+            return launch_spec::Annotate("Cannot create " + Describe(volume),
+                                         status);
         }
         return absl::OkStatus();
       },
@@ -188,7 +189,7 @@ void VolumeStorage::OnDeleted(std::list<Resource>::iterator volume,
     CreateIfPossible();
     return DeleteNext();
   }
-  const absl::Status error = Annotate(
+  const absl::Status error = launch_spec::Annotate(
       "Cannot delete the data of the destroyed " + Describe(*volume), status);
   LOG(ERROR) << error.message() << "; retrying";
   destroyed_.splice(destroyed_.end(), destroyed_, volume);

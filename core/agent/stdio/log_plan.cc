@@ -7,55 +7,57 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/agent/docker/docker_parameters.h"
-#include "core/agent/docker/log_parameters.h"
 #include "core/client/tasks.h"
+#include "core/launch_spec/docker_parameters.h"
 #include "core/launch_spec/log_parameters.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
 
-using Driver = LogParameters::Driver;
+using Driver = launch_spec::LogParameters::Driver;
 
 // Docker's defaults.
 constexpr uint64_t kLocalDriverBytes = 20'000'000;
 constexpr int kLocalDriverFiles = 5;
 constexpr int kDaemonFacility = 3;
 
-const char* TransportName(SyslogAddress::Transport transport) {
+const char* TransportName(launch_spec::SyslogAddress::Transport transport) {
   switch (transport) {
-    case SyslogAddress::Transport::kUnix:
+    case launch_spec::SyslogAddress::Transport::kUnix:
       return "unix";
-    case SyslogAddress::Transport::kUnixDatagram:
+    case launch_spec::SyslogAddress::Transport::kUnixDatagram:
       return "unixgram";
-    case SyslogAddress::Transport::kUdp:
+    case launch_spec::SyslogAddress::Transport::kUdp:
       return "udp";
-    case SyslogAddress::Transport::kTcp:
+    case launch_spec::SyslogAddress::Transport::kTcp:
       break;
   }
   return "tcp";
 }
 
-std::vector<std::string> DaemonArguments(const ContainerConfig& config,
-                                         const DockerParameters& parameters) {
-  const LogParameters& log = parameters.log;
+std::vector<std::string> DaemonArguments(
+    const ContainerConfig& config,
+    const launch_spec::DockerParameters& parameters) {
+  const launch_spec::LogParameters& log = parameters.log;
   // The executor's container, which is the one that sandboxes are named after.
   const std::string id = config.id.substr(0, config.id.find('.'));
   const std::string name =
       parameters.name.empty() ? "mesos-" + id : parameters.name;
   const std::string& image = config.container.docker().image();
-  const std::string tag = ExpandLogTag(log.tag, id, name, image);
+  const std::string tag = launch_spec::ExpandLogTag(log.tag, id, name, image);
   if (log.driver == Driver::kJournald) {
-    return {"journald",
-            "SYSLOG_IDENTIFIER=" + tag,
-            "CONTAINER_TAG=" + tag,
-            "CONTAINER_ID=" + ExpandLogTag("{{.ID}}", id, name, image),
-            "CONTAINER_ID_FULL=" + id,
-            "CONTAINER_NAME=" + name,
-            "IMAGE_NAME=" + image};
+    return {
+        "journald",
+        "SYSLOG_IDENTIFIER=" + tag,
+        "CONTAINER_TAG=" + tag,
+        "CONTAINER_ID=" + launch_spec::ExpandLogTag("{{.ID}}", id, name, image),
+        "CONTAINER_ID_FULL=" + id,
+        "CONTAINER_NAME=" + name,
+        "IMAGE_NAME=" + image};
   }
-  const SyslogAddress address = log.syslog_address.value_or(SyslogAddress());
+  const launch_spec::SyslogAddress address =
+      log.syslog_address.value_or(launch_spec::SyslogAddress());
   std::vector<std::string> words = {
       "syslog",
       TransportName(address.transport),
@@ -65,8 +67,9 @@ std::vector<std::string> DaemonArguments(const ContainerConfig& config,
       tag};
   // A socket that the task names is reached with the rights of the task's user.
   if (log.syslog_address.has_value() &&
-      (address.transport == SyslogAddress::Transport::kUnix ||
-       address.transport == SyslogAddress::Transport::kUnixDatagram)) {
+      (address.transport == launch_spec::SyslogAddress::Transport::kUnix ||
+       address.transport ==
+           launch_spec::SyslogAddress::Transport::kUnixDatagram)) {
     words.push_back(config.user);
   }
   return words;
@@ -89,7 +92,7 @@ absl::string_view ExecutorOfSandbox(absl::string_view sandbox) {
 absl::StatusOr<std::vector<std::string>> AgentSyslogArguments(
     const ContainerConfig& config, const std::string& url) {
   constexpr size_t kMaxTagBytes = 128;
-  LogParameters log;
+  launch_spec::LogParameters log;
   if (!launch_spec::AddLogOption("syslog-address=" + url, &log)) {
     return absl::InvalidArgumentError(
         "the agent's --container_log_syslog is not an address");
@@ -104,7 +107,7 @@ absl::StatusOr<std::vector<std::string>> AgentSyslogArguments(
       tag,
       [](char c) { return !absl::ascii_isgraph(c) || c == ':' || c == '['; },
       '_');
-  const SyslogAddress& address = *log.syslog_address;
+  const launch_spec::SyslogAddress& address = *log.syslog_address;
   return std::vector<std::string>{"syslog",
                                   TransportName(address.transport),
                                   address.location,
@@ -118,8 +121,8 @@ absl::StatusOr<std::vector<std::string>> AgentSyslogArguments(
 absl::StatusOr<LogPlan> PlanLogs(const ContainerConfig& config,
                                  LogPlan defaults) {
   ASSIGN_OR_RETURN(const auto parameters,
-                   ParseDockerParameters(config.container));
-  const LogParameters& log = parameters.log;
+                   launch_spec::ParseDockerParameters(config.container));
+  const launch_spec::LogParameters& log = parameters.log;
   LogPlan plan = std::move(defaults);
   switch (log.driver) {
     case Driver::kJsonFile:

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/docker/docker_parameters.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/stdio/log_plan.h"
+#include "core/launch_spec/docker_parameters.h"
 #include "io/endless_input.h"
 #include "io/status_macros.h"
 
@@ -64,7 +64,7 @@ class StdioStep final : public LaunchStep {
     const absl::StatusOr<LogPlan> plan = Plan(config);
     if (!plan.ok()) return done(plan.status());
     // Plan has checked the parameters.
-    if (ParseDockerParameters(config.container)->interactive)
+    if (launch_spec::ParseDockerParameters(config.container)->interactive)
       launch.spec.stdin_path = io::kEndlessInput;
     if (!terminal && IsCopiedBySupervisor(config, *plan)) {
       launch.isolation.logs = {plan->max_bytes,

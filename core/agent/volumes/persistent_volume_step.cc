@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/containerizer/persistent_volumes.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/volumes/volume_plan.h"
+#include "core/launch_spec/annotate.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
 
@@ -104,10 +104,10 @@ void PersistentVolumeStep::Provide(
           status.Update(links_->Unlink(receiver.sandbox.Child(plan.target)));
         }
         for (const VolumePlan& plan : plans) {
-          status.Update(
-              Annotate(absl::StrCat("Cannot provide the persistent volume at '",
-                                    plan.target, "'"),
-                       ProvideOne(disk, *links_, receiver, plan)));
+          status.Update(launch_spec::Annotate(
+              absl::StrCat("Cannot provide the persistent volume at '",
+                           plan.target, "'"),
+              ProvideOne(disk, *links_, receiver, plan)));
         }
         return status;
       },

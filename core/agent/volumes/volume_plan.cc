@@ -7,9 +7,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/containerizer/persistent_volumes.h"
-#include "core/agent/docker/docker_parameters.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
+#include "core/launch_spec/annotate.h"
+#include "core/launch_spec/docker_parameters.h"
+#include "core/launch_spec/values.h"
 #include "core/volume_protocol/mount.h"
 #include "io/status_macros.h"
 
@@ -23,7 +24,7 @@ bool IsAbsolute(absl::string_view path) { return absl::StartsWith(path, "/"); }
 
 absl::Status SetPath(const std::string& path, SourceKind kind,
                      VolumePlan* plan) {
-  ASSIGN_OR_RETURN(std::string normalized, NormalizePath(path));
+  ASSIGN_OR_RETURN(std::string normalized, launch_spec::NormalizePath(path));
   if (path.empty()) return absl::InvalidArgumentError("its source is empty");
   plan->kind = kind;
   plan->source = std::move(normalized);
@@ -34,8 +35,9 @@ absl::Status SetHostPath(const std::string& path, const ContainerConfig& config,
                          VolumePlan* plan) {
   if (!IsAbsolute(path)) return SetPath(path, SourceKind::kSandbox, plan);
   return SetPath(path,
-                 IsDockerType(config.container) ? SourceKind::kHostOrCreate
-                                                : SourceKind::kHost,
+                 launch_spec::IsDockerType(config.container)
+                     ? SourceKind::kHostOrCreate
+                     : SourceKind::kHost,
                  plan);
 }
 
@@ -112,7 +114,8 @@ absl::Status SetSource(const Volume& volume, const ContainerConfig& config,
 
 absl::StatusOr<VolumePlan> PlanVolume(const Volume& volume,
                                       const ContainerConfig& config) {
-  ASSIGN_OR_RETURN(std::string target, NormalizePath(volume.container_path()));
+  ASSIGN_OR_RETURN(std::string target,
+                   launch_spec::NormalizePath(volume.container_path()));
   if (target.empty() || target == "/") {
     return absl::InvalidArgumentError(
         "a volume cannot replace the sandbox or the root directory");
@@ -132,7 +135,8 @@ absl::StatusOr<std::string> TargetOf(const mesos::v1::Resource& persistent) {
   if (volume.mode() == Volume::RO) {
     return absl::UnimplementedError("its mode must be RW");
   }
-  absl::StatusOr<std::string> target = NormalizePath(volume.container_path());
+  absl::StatusOr<std::string> target =
+      launch_spec::NormalizePath(volume.container_path());
   if (target.ok() && (target->empty() || IsAbsolute(*target))) {
     return absl::InvalidArgumentError(
         "its container_path must be a path inside the sandbox; to use an "
@@ -147,7 +151,7 @@ absl::StatusOr<std::string> TargetOf(const mesos::v1::Resource& persistent) {
 absl::StatusOr<std::vector<VolumePlan>> PlanVolumes(
     const ContainerConfig& config) {
   ASSIGN_OR_RETURN(const auto parameters,
-                   ParseDockerParameters(config.container));
+                   launch_spec::ParseDockerParameters(config.container));
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
   if (!config.container.docker().volume_driver().empty()) {
@@ -165,7 +169,7 @@ absl::StatusOr<std::vector<VolumePlan>> PlanVolumes(
       plan = absl::InvalidArgumentError("another volume has the same path");
     }
     if (!plan.ok()) {
-      return Annotate(
+      return launch_spec::Annotate(
           absl::StrCat("Cannot mount volume '", volume.container_path(), "'"),
           plan.status());
     }
@@ -194,9 +198,10 @@ absl::StatusOr<std::vector<VolumePlan>> PlanPersistentVolumes(
           "its container_path overlaps that of another persistent volume");
     }
     if (!target.ok()) {
-      return Annotate(absl::StrCat("Cannot mount persistent volume '",
-                                   volume.disk().persistence().id(), "'"),
-                      target.status());
+      return launch_spec::Annotate(
+          absl::StrCat("Cannot mount persistent volume '",
+                       volume.disk().persistence().id(), "'"),
+          target.status());
     }
     plans.push_back({.source = VolumeDirectory(work_dir, volume),
                      .target = *std::move(target)});

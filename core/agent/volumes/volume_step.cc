@@ -11,11 +11,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "core/agent/docker/docker_parameters.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/volumes/volume_plan.h"
 #include "core/agent/volumes/written_files.h"
+#include "core/launch_spec/annotate.h"
+#include "core/launch_spec/docker_parameters.h"
 #include "core/launch_spec/unfit_host.h"
 #include "core/volume_protocol/files/archive.h"
 #include "core/volume_protocol/name.h"
@@ -192,9 +192,10 @@ class MountMaker {
       return InSandbox(owner_.sandbox.Child(target), kind);
     }
     if (owner_.has_image) return target;  // The runtime creates it.
-    return Result(Annotate("without an image, an absolute container_path must "
-                           "exist on the agent",
-                           disk_.Stat(target).status()),
+    return Result(launch_spec::Annotate(
+                      "without an image, an absolute container_path must "
+                      "exist on the agent",
+                      disk_.Stat(target).status()),
                   target);
   }
 
@@ -277,7 +278,8 @@ absl::Status VolumeStep::Check(const ContainerConfig& config) const {
 
 void VolumeStep::Prepare(Launch& launch, Done done) {
   constexpr io::Duration kPatience = std::chrono::seconds(30);
-  const auto parameters = ParseDockerParameters(launch.config.container);
+  const auto parameters =
+      launch_spec::ParseDockerParameters(launch.config.container);
   if (!parameters.ok() || parameters->mount_points.empty())
     return MakeMounts(launch, std::move(done));
   const std::vector<std::string>& paths = parameters->mount_points;
@@ -323,7 +325,7 @@ void VolumeStep::MakeMounts(Launch& launch, Done done) {
         for (const VolumePlan& plan : plans) {
           absl::StatusOr<io::Mount> mount = maker.Make(plan);
           if (!mount.ok()) {
-            return Annotate(
+            return launch_spec::Annotate(
                 absl::StrCat("Cannot mount volume '", plan.target, "'"),
                 mount.status());
           }
