@@ -20,9 +20,6 @@ absl::StatusOr<Constraints> Constraints::Compile(const JobDefinition& job) {
   }
   Constraints compiled;
   for (const Constraint& constraint : job.constraints()) {
-    // This keeps Chronos 3.2 from launching the job of a project.
-    if (!job.service_task().empty() && constraint.attribute() == "@chronos")
-      continue;
     Rule& rule = compiled.rules_.emplace_back(
         Rule{.attribute = constraint.attribute(),
              .value = constraint.value(),

@@ -62,11 +62,6 @@ absl::StatusOr<JobDefinition> DefinitionOf(const wire::ProjectJob& sent,
     constraint.set_op(op);
     constraint.set_value(each.value());
   }
-  // Chronos 3.2 would launch the image without the rest of `task`. No agent
-  // meets this constraint, which later releases pass over.
-  Constraint& guard = *job.add_constraints();
-  guard.set_attribute("@chronos");
-  guard.set_value("3.3 or later");
   RETURN_IF_ERROR(Constraints::Compile(job).status());
   return job;
 }
