@@ -30,7 +30,6 @@
 namespace quorate::framework_host {
 
 class FrameworkHost;
-using Shell [[deprecated]] = FrameworkHost;
 
 // One period of leadership of this instance.
 struct Term {

@@ -67,7 +67,6 @@ struct FrameworkHostOptions {
   // The rules of core/rights. Without them, every caller may do everything.
   std::optional<auth::Source> rights;
 };
-using ShellOptions [[deprecated]] = FrameworkHostOptions;
 
 class FrameworkHost {
  public:

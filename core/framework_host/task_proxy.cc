@@ -262,11 +262,7 @@ void TaskProxy::OnContainers(uint64_t id, const std::string& body) {
 }
 
 void TaskProxy::OnServiceUsage(uint64_t id, const std::string& body) {
-  // An earlier release ignores the parameters, and lists all containers.
-  if (body.starts_with('{')) return Succeed(id, body);
-  Fail(id, 501,
-       "The task's host or the leading master keeps no usage of services. "
-       "Upgrade it.");
+  Succeed(id, body);
 }
 
 void TaskProxy::Get(uint64_t id, std::string target,
