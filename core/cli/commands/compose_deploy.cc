@@ -13,7 +13,6 @@
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/marathon_port.h"
 #include "core/cli/commands/names.h"
-#include "core/cli/commands/older_marathon.h"
 #include "core/cli/commands/project_commands.h"
 #include "core/cli/compose/long_syntax.h"
 #include "core/cli/compose/names.h"
@@ -31,7 +30,7 @@
 namespace quorate::cli::commands {
 namespace {
 
-// A script goes on, since every upgrade of 3.1 dropped these files too.
+// A script goes on, since every upgrade drops the files outside volumes.
 void ConfirmEmptiedPaths(Session& session, const std::set<std::string>& paths,
                          bool dry_run) {
   for (const std::string& path : paths) {
@@ -95,7 +94,6 @@ absl::StatusOr<json::Value> AskThroughFailover(Session& session,
   }
 }
 
-// These are parameters, because Marathon 3.3 refuses unknown keys in the body.
 std::string QueryOfOrigins(const compose::Translation& translation) {
   std::string query =
       absl::StrCat("translation=", compose::kTranslationName, "&");
@@ -251,8 +249,7 @@ bool ComposeDeploy::ChooseImports() {
        .target = "/v2/quorate/imports/" + compose::IdSegment(project_.name) +
                  "/local.d?dryRun=true",
        .body = "{}"});
-  if (absl::IsNotFound(allowed.status()) || client::IsDenied(allowed.status()))
-    return false;
+  if (client::IsDenied(allowed.status())) return false;
   session_.Check(allowed);
   options_.imported.insert(options_.imported.end(), chosen.begin(),
                            chosen.end());
@@ -260,8 +257,7 @@ bool ComposeDeploy::ChooseImports() {
 }
 
 // Nothing in a file tells ./uploads from ./html, whose edits each deployment
-// must upload. A script gets the upload, as in 3.1. Returns whether any was
-// chosen.
+// must upload. A script gets the upload. Returns whether any was chosen.
 bool ComposeDeploy::AskForImports() {
   if (dry_run_ || std::exchange(has_asked_for_imports_, true)) return false;
   const size_t named = options_.imported.size();
@@ -305,16 +301,16 @@ void ComposeDeploy::InspectCluster() {
     cluster.stores_secrets =
         std::ranges::count(info.config.features, "secrets") > 0;
   }
-  const auto project = session_.Marathon(
+  const json::Value facts = session_.Check(session_.Marathon(
       {.target = absl::StrCat(client::ProjectList::kPath, "/",
-                              compose::IdSegment(project_.name))});
-  const json::Value facts = absl::IsNotFound(project.status())
-                                ? json::Value()
-                                : session_.Check(project);
-  cluster.predates_3_3 = !facts["features"].is_array();
+                              compose::IdSegment(project_.name))}));
   cluster.shared_paths.clear();
   for (const json::Value& path : facts["sharedPaths"].items())
     cluster.shared_paths.emplace_back(path.AsString());
+  cluster.restart_as_written.clear();
+  for (const json::Value& id :
+       facts["projects"][size_t{0}]["restartAsWritten"].items())
+    cluster.restart_as_written.emplace(id.AsString());
   if (session_.HasMaster()) {
     InspectMaster();
   } else if (project_.root["secrets"].members.empty()) {
@@ -449,8 +445,7 @@ std::vector<Definition> ComposeDeploy::Definitions() {
     builds_.BuildLocalNames();
     translate();
   }
-  if (!print_ && report_.ok() &&
-      !CanPublishUdp(session_, group, translation_)) {
+  if (!print_ && report_.ok() && !CanPublishUdp(session_, translation_)) {
     options_.cluster.publishes_udp = false;
     translate();
   }
@@ -502,16 +497,7 @@ DefinitionFile ComposeDeploy::Request(std::vector<Definition> services,
   }
   const std::string id = "/" + compose::IdSegment(project_.name);
   const std::string path = client::ProjectList::kPath + id;
-  const auto stored = session_.Marathon({.target = path});
-  if (!absl::IsNotFound(stored.status())) session_.Check(stored);
-  const bool keeps_files = stored.ok() && (*stored)["features"].is_array();
-  if (!keeps_files && (has_jobs() || !commit_.empty()))
-    session_.Fail(
-        "'x-schedule' and --commit need a Marathon of release 3.3 or later; "
-        "upgrade the cluster, or leave them out");
-  if (!stored.ok())
-    return ProjectAsApps(session_, id, translation_, options_, remove_orphans_);
-  moves_marathon_ = keeps_files && MustMoveMarathon(session_, translation_);
+  moves_marathon_ = MustMoveMarathon(session_, translation_);
   file.target = absl::StrCat(
       path, QueryOfVerifiedRoute(options), QueryOfOrigins(translation_),
       builds_.QueryOfSources(translation_),
@@ -521,7 +507,6 @@ DefinitionFile ComposeDeploy::Request(std::vector<Definition> services,
     absl::StrAppend(&file.target,
                     "sourceRequest=", http::PercentEncode(source_request_),
                     "&");
-  // An earlier Marathon would refuse another key in the body.
   if (const auto subject = load_.environment.find("QUORATE_SOURCE_SUBJECT");
       subject != load_.environment.end() && !commit_.empty())
     absl::StrAppend(&file.target,
@@ -541,7 +526,7 @@ DefinitionFile ComposeDeploy::Request(std::vector<Definition> services,
     out.PutIfSet("importedVolumes", imported);
     out.Put("removeOrphans", remove_orphans_);
     out.PutIfSet("commit", commit_);
-    if (keeps_files) WriteComposeFiles(session_, project_, out);
+    WriteComposeFiles(session_, project_, out);
   });
   return file;
 }

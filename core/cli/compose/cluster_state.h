@@ -54,8 +54,9 @@ struct ClusterState {
   std::map<std::string, std::string>
       volume_agents;          // By the name of the volume.
   bool publishes_udp = true;  // Otherwise each UDP port is a host port.
-  bool predates_3_3 = false;
   std::vector<std::string> shared_paths = {};  // See Marathon's flag.
+  // The ids of the deployed services with Workload::restarts_as_written.
+  std::set<std::string> restart_as_written = {};
 };
 
 }  // namespace quorate::cli::compose

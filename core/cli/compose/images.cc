@@ -22,7 +22,8 @@ std::optional<ResolvedImage> RecordOf(const DeployedApp* app) {
   return marathon::DecodeResolvedImage(app->labels.at(marathon::kImageLabel));
 }
 
-// Resolving an image that 3.1 has deployed would replace its instances unasked.
+// A service was deployed without a digest if no agent could look its image up.
+// Resolving that image later would replace the instances unasked.
 bool StaysUnresolved(const Context& context, const DeployedApp* deployed,
                      const std::string& name) {
   return !context.options.pull && deployed != nullptr &&

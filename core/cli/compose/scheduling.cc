@@ -145,9 +145,12 @@ bool HasSlots(const App& app) {
 // True if a service without a restart policy is restarted after an exit with 0.
 bool IsServer(const Context& context, const Field& service, const App& app) {
   if (!app.routes.empty() || service["healthcheck"].present()) return true;
-  // For 3.1, any `deploy` was enough, and a worker may rely on that.
-  const DeployedApp* deployed = context.options.cluster.project.Find(app.id);
+  // A deployed worker may rely on `deploy` alone, unless Marathon has recorded
+  // that it restarts as written.
+  const ClusterState& cluster = context.options.cluster;
+  const DeployedApp* deployed = cluster.project.Find(app.id);
   if (service["deploy"].present() && deployed != nullptr &&
+      !cluster.restart_as_written.contains(app.id) &&
       !deployed->labels.contains(marathon::kRestartLabel))
     return true;
   // Swarm restarts after any exit. Compose has these two keys as well.

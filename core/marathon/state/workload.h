@@ -197,8 +197,13 @@ struct Workload {
 
   // ---- Owned by engine/deployments ----
   std::string image_wait;  // Why an upgrade waits for its image. Not stored.
-  // The version that created a Compose service. No value if 3.1 did that.
+  // The version that created a Compose service. No value if it was created as
+  // an app, which is also how release 3.1 has stored its services.
   std::optional<Version> created_at;
+  // Only its Compose file decides whether a service is restarted after an exit
+  // with 0. False in the records of releases before 4.0; such a service goes on
+  // being restarted for as long as its file has the key `deploy`.
+  bool restarts_as_written = false;
 
   // ---- Owned by engine/verdict ----
   ServiceRecord service_record;

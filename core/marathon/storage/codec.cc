@@ -324,6 +324,7 @@ std::string EncodeWorkload(const Workload& workload, const RunSpec* current) {
     record.set_finished_config_runs(workload.finished_config_runs);
   }
   if (workload.created_at) record.set_created_at(Nanos(*workload.created_at));
+  if (workload.restarts_as_written) record.set_restarts_as_written(true);
   if (workload.replaces_working) record.set_replaces_working(true);
   for (const std::string& id : workload.vacated) record.add_vacated(id);
   if (workload.time_to_readiness)
@@ -359,10 +360,7 @@ absl::StatusOr<RunSpecPtr> DecodeWorkload(const std::string& bytes,
         .message = in.message(),
         .time = Time(in.time()),
         .version = Time(in.version()),
-        // Releases up to 3.3 stored only the words.
-        .host_removed = in.has_host_removed()
-                            ? in.host_removed()
-                            : in.message().ends_with("gone by operator")};
+        .host_removed = in.host_removed()};
   }
   workload.service_record = ReadServiceRecord(record);
   ReadWrittenUploads(record, workload);
@@ -384,6 +382,7 @@ absl::StatusOr<RunSpecPtr> DecodeWorkload(const std::string& bytes,
   workload.finished_config = Time(record.finished_config());
   workload.finished_config_runs = record.finished_config_runs();
   if (record.has_created_at()) workload.created_at = Time(record.created_at());
+  workload.restarts_as_written = record.restarts_as_written();
   workload.replaces_working = record.replaces_working();
   workload.vacated = {record.vacated().begin(), record.vacated().end()};
   if (record.has_time_to_readiness())

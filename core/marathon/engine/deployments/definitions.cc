@@ -157,8 +157,10 @@ void ApplyChange(Context& context, const ChangePtr& change) {
     size += state.sizes.OfSpec(id);
     if (spec.after) {
       if (!spec.before && !workload.active &&
-          PoliciesOf(*spec.after).records_creation)
+          PoliciesOf(*spec.after).records_creation) {
         workload.created_at = change->version;
+        workload.restarts_as_written = true;
+      }
       workload.versions[spec.after->version] = spec.after;
       context.journal.Save(*spec.after);
       state.sizes.SetVersions(id, workload.versions);
