@@ -54,9 +54,6 @@ void CheckDeploymentShare(Review& review);
 void AnnounceFilesOnClosedHosts(Review& review);
 void AnnouncePlainText(Review& review);
 
-// translations.cc
-void CheckFeaturesOfClient(Review& review);
-
 }  // namespace quorate::marathon
 
 #endif  // QUORATE_CORE_MARATHON_ADMISSION_CHECKS_H_

@@ -38,8 +38,6 @@ struct Intent {
   bool replace_volumes = false;
   // The request brings a deleted app back for the sake of its volumes.
   bool restores_volumes = false;
-  // The client refuses to replace the volumes of Compose services by itself.
-  bool client_guards_volumes = false;
   // The definitions have run before, so their volumes should exist.
   bool is_rollback = false;
   // Set if the request deploys a project. That refuses some changes that the
@@ -47,8 +45,6 @@ struct Intent {
   std::optional<ProjectIntent> project;
   // In a dry run: the client will move Marathon off a port that it publishes.
   bool moves_marathon = false;
-  // It is a `mesos` that ignores the features of FeaturesOf.
-  bool client_predates_3_3 = false;
   // The project returns to another version, even if nothing else differs.
   bool changes_version = false;
 };

@@ -248,10 +248,8 @@ bool CheckWrittenUpload(Review& review, const SpecChange& entry,
 void CheckReplacedVolumes(Review& review) {
   if (review.intent.replace_volumes || review.intent.project) return;
   for (const auto& [before, after] : review.defined) {
+    if (!before) continue;
     const ServicePolicies policies = PoliciesOf(*after);
-    if (!before ||
-        (policies.joins_project && review.intent.client_guards_volumes))
-      continue;
     const VolumeCopy* left = nullptr;
     for (const auto& [source, mount] : MountsOnlyOf(*before, *after)) {
       if (left == nullptr && source.is_named &&

@@ -110,7 +110,7 @@ void AnnounceOutages(Review& review) {
                           CauseOfOutage(spec));
       continue;
     }
-    // The clients of 3.2 know this one as a warning.
+    // Scripts find this one among the warnings of `mesos restart --json`.
     constexpr char kText[] =
         "Its only instance stops before it starts again, so it is down "
         "meanwhile";

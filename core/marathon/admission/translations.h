@@ -1,5 +1,5 @@
 // Records which translation of a Compose file has made the containers of a
-// service, and refuses a command that would ignore some of its keys.
+// service.
 
 #ifndef QUORATE_CORE_MARATHON_ADMISSION_TRANSLATIONS_H_
 #define QUORATE_CORE_MARATHON_ADMISSION_TRANSLATIONS_H_

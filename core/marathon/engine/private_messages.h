@@ -5,8 +5,8 @@
 //   calls.Send(PrivateMessage(kToMaster, wire::kAgentList, ""));
 //   messages.FromMaster<wire::AgentList>(wire::kAgentList, on_list);
 //
-// Any message may be lost, and an earlier release may not know a channel, so
-// a sender repeats its question and must cope without an answer.
+// Any message may be lost, so a sender repeats its question and must cope
+// without an answer.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_PRIVATE_MESSAGES_H_
 #define QUORATE_CORE_MARATHON_ENGINE_PRIVATE_MESSAGES_H_

@@ -1,4 +1,4 @@
-#include "core/marathon/engine/roles.h"
+#include "core/scheduler/roles.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 
-namespace quorate::marathon {
+namespace quorate::scheduler {
 namespace {
 
 // Answers as a master that refuses `denied`. Returns the number of calls.
@@ -69,4 +69,4 @@ TEST(Roles, ABusyMasterAndANewSubscriptionAreAskedAgain) {
 }
 
 }  // namespace
-}  // namespace quorate::marathon
+}  // namespace quorate::scheduler

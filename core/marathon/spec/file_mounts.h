@@ -35,7 +35,7 @@ bool InheritsFiles(const RunSpec& before, const RunSpec& after);
 std::string UploadName(const std::string& app_id, const std::string& digest);
 
 // Whether an upload of this size also serves the other apps of its app's group.
-// Smaller ones are stored for each app, as a leader of release 3.1 expects.
+// Smaller ones are stored for each app, where release 3.5 looks for them.
 bool IsSharedUpload(const std::string& app_id, size_t bytes);
 
 }  // namespace quorate::marathon

@@ -57,8 +57,8 @@ bool StartsToRequireMounts(const Service& before, const Service& after) {
          before.image_volumes != after.image_volumes;
 }
 
-// The command of 3.1 sends no checksum. A step that is added or removed also
-// changes the dependencies.
+// A definition that release 3.1 has stored has no checksum. A step that is
+// added or removed also changes the dependencies.
 bool ChangesSteps(const Service& before, const Service& after) {
   return before.compose.steps != after.compose.steps &&
          (before.dependencies != after.dependencies ||

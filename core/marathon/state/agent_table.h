@@ -54,7 +54,7 @@ class AgentTable {
   std::string NameOf(const std::string& id) const;
 
   // False until the master has listed its agents with their addresses and
-  // resources during this subscription. A master of release 3.1 never does.
+  // resources during this subscription.
   bool detailed() const { return detailed_; }
   // Whether a registered agent has `port` among its resources. No value if the
   // table is not detailed, or has no such agent.

@@ -89,7 +89,7 @@ class Terminal {
   std::string login = LoginOf("alice");  // The Authorization header.
   cli::compose::MemoryFiles files;       // The working directory is "/".
   BackupSite backups;
-  bool reuses_images = true;  // Otherwise every deployment builds, as in 3.3.
+  bool reuses_images = true;      // Otherwise every deployment builds.
   bool builds_for_arm64 = false;  // Unless it is given a platform.
   std::string default_registry;   // The agents' --docker_registry.
   // An error fails the build.

@@ -97,18 +97,6 @@ TaskFailure CulpritOf(const State& state, const DeploymentPlan& plan) {
   return UnsuccessfulRunOf(state, plan);
 }
 
-// Release 3.3 does not store which of a deployment's services are unproven.
-void ResumeVerification(Context& context, const DeploymentPlan& plan) {
-  if (!plan.verify || context.services == nullptr) return;
-  for (const auto& [id, entry] : plan.change->specs) {
-    Workload& workload = context.state.WorkloadFor(id);
-    if (workload.service_record.ports.empty() &&
-        !workload.service_record.unproven &&
-        IsSameVersion(workload.active, entry.after))
-      context.services->OnActivated(workload, entry.before);
-  }
-}
-
 }  // namespace
 
 Deployer::Deployer(Context& context)
@@ -136,10 +124,9 @@ void Deployer::Recover() {
     LOG(INFO) << "resuming deployment " << id << " at step "
               << deployment.step + 1;
     Track(deployment, kTimeAfterFailover);
-    ResumeVerification(context_, *deployment.plan);
     if (!Mutated(Bug::kMarathonDeploymentNotResumed)) StartStep(deployment);
   }
-  // A release without canaries ends a deployment and leaves their phase behind.
+  // A stored phase means nothing without the deployment of its canaries.
   for (auto& [id, workload] : context_.state.workloads) {
     if (workload.canary && !workload.canary->stable) canaries_.End(workload);
   }

@@ -35,7 +35,6 @@
 
 namespace quorate::marathon {
 
-class RouteWatch;
 struct ServiceVerdict;
 
 class Deployer {
@@ -66,10 +65,6 @@ class Deployer {
   using OnEnd =
       std::function<void(const DeploymentPlan&, DeploymentOutcome::Result)>;
   void set_on_end(OnEnd on_end) { on_end_ = std::move(on_end); }
-
-  // For programs of earlier releases. The routes are part of the verdicts of
-  // Context::services.
-  void set_routes(RouteWatch* /*routes*/) {}
 
   NameServers& name_servers() { return name_servers_; }
 

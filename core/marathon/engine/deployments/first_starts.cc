@@ -45,8 +45,9 @@ io::WallTime LatestProcessStart(const Workload& workload) {
   return latest;
 }
 
-// Files often omit a dependency. Two services of one broken release must not
-// excuse each other, though, so an upgraded one counts only if it has data.
+// Whether `spec` may depend on `other`, although Compose files often omit that.
+// Two broken services of one upgrade must not each hide the other's failure, so
+// an upgraded service counts only if it is a declared dependency or has data.
 bool MayNeed(const RunSpec& spec, const SpecChange& other) {
   if (!other.after || other.after->id == spec.id || RunsOnce(*other.after) ||
       other.after->instances == 0 ||

@@ -27,7 +27,7 @@ bool MayLackNeighbour(const State& state, const Workload& workload);
 // False if the deployment removes anything, since a new service may then be an
 // old one under another name.
 bool IsInFirstStart(const State& state, const Workload& workload);
-// The same for a task that has ended, as it does on an agent of 3.1.
+// The same for a task that has ended instead of being restarted by its agent.
 bool MayBeLaunchedAgain(const State& state, const Workload& workload,
                         io::WallTime now);
 

@@ -124,7 +124,6 @@ bool ImageLookups::AwaitsAgent(const std::string& key) const {
   return false;
 }
 
-// An agent of 3.1 answers without facts, which reads as UNSUPPORTED.
 void ImageLookups::OnAnswer(const std::string& agent_id,
                             const volumes::Answer& answer) {
   const auto lookup = lookups_.find(answer.id());

@@ -96,8 +96,7 @@ std::vector<BalancerObservation> RouteWatch::Observe(
     BalancerObservation& seen = all.emplace_back();
     seen.name = name;
     if (silence >= kMaxPauseOfReports) continue;
-    // Its release or its rights allow only the periodic report, and it may well
-    // be serving.
+    // Its rights allow only the periodic report, and it may well be serving.
     const auto known = balancers_.find(name);
     if (known == balancers_.end() || !known->second.report.lists_loaded) {
       seen.state = kUnable;

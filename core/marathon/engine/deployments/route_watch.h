@@ -32,7 +32,7 @@ class RouteWatch {
     std::map<std::string, std::string> faults;
     // Whether a redirection to HTTPS can lead anywhere.
     bool has_https = true;
-    bool lists_loaded = false;  // One of 3.2 does not, and is not awaited.
+    bool lists_loaded = false;  // Otherwise it is not awaited.
     // By app id and then by "IP:PORT", whether it could connect to that server.
     // There is no value until its first attempt ends.
     std::map<std::string, std::map<std::string, std::optional<bool>>> probes =

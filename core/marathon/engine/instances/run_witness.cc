@@ -46,21 +46,21 @@ struct RunWitness::Request {
 // is repeated when the task starts.
 void RunWitness::OnLaunch(const Instance& instance) {
   if (!instance.awaits_readiness) return;
-  if (too_old_from_.size() >= AgentTable::kMaxAgents) too_old_from_.clear();
-  too_old_from_.try_emplace(instance.agent->id, context_.clock.Now());
-  if (IsTooOld(instance.agent->id)) Send(instance.agent->id, kOfAgent, "");
+  if (silent_from_.size() >= AgentTable::kMaxAgents) silent_from_.clear();
+  silent_from_.try_emplace(instance.agent->id, context_.clock.Now());
+  if (NeverAnswers(instance.agent->id)) Send(instance.agent->id, kOfAgent, "");
 }
 
-bool RunWitness::IsTooOld(const std::string& agent_id) const {
-  const auto found = too_old_from_.find(agent_id);
-  return found != too_old_from_.end() && found->second <= context_.clock.Now();
+bool RunWitness::NeverAnswers(const std::string& agent_id) const {
+  const auto found = silent_from_.find(agent_id);
+  return found != silent_from_.end() && found->second <= context_.clock.Now();
 }
 
 std::shared_ptr<void> RunWitness::Confirm(const Instance& instance,
                                           std::function<void()> done) {
   const auto task =
       std::ranges::find(instance.tasks, Condition::kRunning, &Task::condition);
-  if (task == instance.tasks.end() || IsTooOld(instance.agent->id))
+  if (task == instance.tasks.end() || NeverAnswers(instance.agent->id))
     return nullptr;
   while (!requests_.empty() && requests_.begin()->second.expired())
     requests_.erase(requests_.begin());
@@ -72,12 +72,12 @@ std::shared_ptr<void> RunWitness::Confirm(const Instance& instance,
 }
 
 void RunWitness::Ask(Request& request) {
-  if (request.round > 0 && IsTooOld(request.agent_id) &&
+  if (request.round > 0 && NeverAnswers(request.agent_id) &&
       !context_.state.agents.IsSuspected(request.agent_id))
     return Finish(request);
   if (calls_.subscribed())
-    too_old_from_.try_emplace(request.agent_id,
-                              context_.clock.Now() + kTimeForFirstAnswer);
+    silent_from_.try_emplace(request.agent_id,
+                             context_.clock.Now() + kTimeForFirstAnswer);
   const std::string id =
       absl::StrCat(" ", request.number, " ", ++request.round);
   Send(request.agent_id, kOfTask + id, request.task_id);
@@ -89,7 +89,7 @@ void RunWitness::Ask(Request& request) {
 
 void RunWitness::OnAnswer(const std::string& agent_id,
                           const volumes::Answer& answer) {
-  too_old_from_[agent_id] = io::Instant::max();
+  silent_from_[agent_id] = io::Instant::max();
   const std::vector<absl::string_view> id = absl::StrSplit(answer.id(), ' ');
   uint64_t number = 0;
   if (id.size() != 3 || !absl::SimpleAtoi(id[1], &number) ||

@@ -25,10 +25,11 @@ class RunWitness {
   RunWitness(Context& context, CallQueue& calls)
       : context_(context), calls_(calls) {}
 
-  // Finds out whether the agent answers questions, as those since 3.1 do.
+  // Finds out whether the agent answers questions. One of Apache Mesos does
+  // not.
   void OnLaunch(const Instance& instance);
   // Calls `done` later, unless the result is released first. Returns null, and
-  // never calls it, if the agent is too old to be asked.
+  // never calls it, if the agent answers no questions.
   std::shared_ptr<void> Confirm(const Instance& instance,
                                 std::function<void()> done);
   void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
@@ -36,7 +37,7 @@ class RunWitness {
  private:
   struct Request;
 
-  bool IsTooOld(const std::string& agent_id) const;
+  bool NeverAnswers(const std::string& agent_id) const;
   void Ask(Request& request);
   void Finish(Request& request);
   // Without a task, any agent that takes questions answers.
@@ -45,9 +46,9 @@ class RunWitness {
 
   Context& context_;
   CallQueue& calls_;
-  // By agent id: the time from which its lack of answers is put down to its
-  // release. That is never, once it has answered.
-  std::map<std::string, io::Instant> too_old_from_;
+  // By agent id: the time from which it counts as one that answers no
+  // questions. That is never, once it has answered.
+  std::map<std::string, io::Instant> silent_from_;
   std::map<uint64_t, std::weak_ptr<Request>> requests_;
   // An answer to a former leader must not fit a request of this one.
   uint64_t next_request_ = context_.clock.WallNow().time_since_epoch().count();

@@ -3,8 +3,7 @@
 // the cluster network.
 //
 // Without all of these reports, the instance gets its whole drain time. That is
-// so with a dead host, a program of 3.1 or another load balancer. Nothing of
-// this is stored.
+// so with a dead host or another load balancer. Nothing of this is stored.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_INSTANCES_WITHDRAWAL_WATCH_H_
 #define QUORATE_CORE_MARATHON_ENGINE_INSTANCES_WITHDRAWAL_WATCH_H_

@@ -10,7 +10,6 @@
 #include "core/api/mesos.pb.h"
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
-#include "core/marathon/engine/roles.h"
 #include "core/scheduler/role_demand.h"
 #include "io/clock.h"
 
@@ -23,7 +22,7 @@ mesos::v1::FrameworkInfo FrameworkInfoOf(const EngineOptions& options,
 class OfferDemand {
  public:
   // The driver subscribes with `framework`, but with --mesos_role as the only
-  // role. This class adds the others; see Roles.
+  // role. This class adds the others; see scheduler::Roles.
   OfferDemand(Context& context, CallQueue& calls,
               mesos::v1::FrameworkInfo framework);
 
@@ -35,8 +34,6 @@ class OfferDemand {
 
   void OnSubscribed();
   void OnOffers(int count) { offers_.OnOffers(count); }
-  [[deprecated("the master's answers show which roles it has granted")]]
-  void OnOffer(const std::string&) {}
 
   // Asks for the roles that the changes of this turn need.
   void Flush();

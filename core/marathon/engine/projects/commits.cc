@@ -46,12 +46,6 @@ void Skip(const std::string& commit, records::Source& source) {
   SetOutcome(absl::CancelledError(kOverruled), source);
 }
 
-// The last line of a failed build says why.
-absl::Status FailureInLog(absl::string_view log) {
-  log = absl::StripTrailingAsciiWhitespace(log);
-  return absl::AbortedError(log.substr(log.rfind('\n') + 1, 300));
-}
-
 }  // namespace
 
 Commits::Commits(Context& context, Sources& sources,
@@ -65,44 +59,36 @@ Commits::Commits(Context& context, Sources& sources,
   operations.set_commit_steps(std::bind_front(&Commits::RunStep, this));
 }
 
-// A leader of 3.3 keeps a source's progress as it was, and starts no operation.
 void Commits::Recover() {
   for (const auto& [id, stored] : sources_.all()) {
     Source source = stored.record;
-    const Source::Progress& progress = source.progress();
-    if (progress.request() == source.request() &&
-        progress.commit() == source.commit() &&
-        progress.state() == source.state() &&
-        (source.state() != Source::DEPLOYING || Running(id) != nullptr)) {
+    if (source.state() != Source::DEPLOYING || Running(id) != nullptr) {
       RetryLater(id, source);
-      // Up to release 3.5, a stop did not hold commits.
-      if (!projects_.Get(id).stopped.empty() && Running(id) == nullptr &&
-          !AwaitsHead(id) && !WillRetry(source) &&
-          HasNoInstances(ServicesOf(context_.state.catalog, id)))
-        OnStop(id);
       continue;
     }
+    // Only an operation ends a commit, so one that has none gets a new one.
     source.clear_progress();
-    const Project& project = projects_.Get(id);
-    const ProjectVersion* version = project.Find(project.current);
-    if (source.state() == Source::DEPLOYED && version != nullptr &&
-        version->source.commit != source.commit() &&
-        project.current < project.versions.rbegin()->first)
-      source.mutable_progress()->set_is_rolled_back(true);
-    if (source.state() == Source::FAILED)
-      SetOutcome(FailureInLog(source.log()), source);
-    if (source.state() == Source::DEPLOYING) {
-      Begin(id, source, source.commit());
-      const std::set<std::string> running = DeploymentsOf(context_.state, id);
-      if (!running.empty() && project.proposed &&
-          project.proposed->source.commit == source.commit()) {
-        Save(id, source);
-        OnSubmitted(id, *running.begin());
-        continue;
-      }
-    }
+    Begin(id, source, source.commit());
     Save(id, source);
+    const std::set<std::string> running = DeploymentsOf(context_.state, id);
+    const auto& proposed = projects_.Get(id).proposed;
+    if (!running.empty() && proposed &&
+        proposed->source.commit == source.commit())
+      OnSubmitted(id, *running.begin());
   }
+}
+
+absl::Status Commits::FailureIn(absl::string_view log) {
+  log = absl::StripTrailingAsciiWhitespace(log);
+  return absl::AbortedError(log.substr(log.rfind('\n') + 1, 300));
+}
+
+bool Commits::OmitsHead(const Source& source, const Report& report) {
+  return report.request == source.request() &&
+         report.state == Source::DEPLOYING && !report.head && report.commit &&
+         *report.commit != source.commit() &&
+         *report.commit != source.progress().waiting_commit() &&
+         report.after.value_or(source.commit()) == source.commit();
 }
 
 void Commits::OnRestored() {
@@ -228,7 +214,7 @@ void Commits::OnReport(const std::string& id, const Report& report) {
 void Commits::OnBuildEnded(const std::string& id, Source& source,
                            bool has_succeeded) {
   const absl::Status outcome =
-      has_succeeded ? absl::OkStatus() : FailureInLog(source.log());
+      has_succeeded ? absl::OkStatus() : FailureIn(source.log());
   SetOutcome(outcome, source);
   if (Running(id) == nullptr) return;
   Operation operation = *Running(id);

@@ -39,14 +39,14 @@ class Commits {
     int64_t request = 0;
     std::optional<Source::State> state;
     std::optional<std::string> commit;
-    // The commit that it replaces. A follower of 3.3 does not say.
+    // The commit that it replaces. The report is stale if that has changed.
     std::optional<std::string> after;
     std::optional<std::string> log;
     int64_t skipped_lines = 0;
     std::optional<std::string> fetch_error;
     std::optional<std::string> known_hosts;
     std::optional<std::string> submodules;
-    std::optional<std::string> head;  // Followers before 3.5 do not say.
+    std::optional<std::string> head;  // The branch's, if that is news.
   };
 
   // All arguments outlive this object.
@@ -95,6 +95,12 @@ class Commits {
   bool IsBusy(const std::string& id) const;
   bool IsRolledBack(const std::string& id) const;
   static bool WillRetry(const Source& source);
+  // The last line of a failed build's log says why it has failed.
+  static absl::Status FailureIn(absl::string_view log);
+  // Whether `report` begins a commit that was never reported as the head. Only
+  // a follower of a release before 3.5 does that. Its process can outlive any
+  // number of upgrades, and knows neither pauses nor rollbacks.
+  static bool OmitsHead(const Source& source, const Report& report);
   // Whether a head that the backup does not know waits for a user's request.
   static bool WaitsAfterRestore(const Source& source);
   // The services that wait at their canaries.

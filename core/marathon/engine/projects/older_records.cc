@@ -10,11 +10,16 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/engine/projects/project.pb.h"
+#include "core/marathon/engine/projects/project_codec.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/spec/replacement.h"
 
 namespace quorate::marathon {
 namespace {
+
+constexpr char kTranslationOf32[] = "3.2";
+constexpr char kTranslationOf33[] = "3.3";
 
 // Completes a record of 3.3 or earlier. Only the command of 3.3 sent files, and
 // it may have left out services that `earlier`, which may be null, has too.
@@ -66,10 +71,17 @@ void AddFirstVersion(const State& state, const std::string& id,
   project.versions[project.current = 1] = std::move(version);
 }
 
-// The entry of a definition in Project::unfinished.
-std::string UnfinishedKey(const RunSpec& spec) {
-  return absl::StrCat(spec.id, "@",
-                      FormatTimestamp(spec.last_config_change_at));
+// Releases before 3.5 listed the definitions whose deployment had failed in the
+// record of their project.
+bool IsListedAsUnfinished(const store::State& stored, const RunSpecPtr& spec) {
+  const auto found = stored.find(ProjectKey(ProjectOf(spec)));
+  records::Project record;
+  if (found == stored.end() || !record.ParseFromString(found->second))
+    return false;
+  return std::ranges::count(
+             record.unfinished(),
+             absl::StrCat(spec->id, "@",
+                          FormatTimestamp(spec->last_config_change_at))) > 0;
 }
 
 // The kept definition that `current` replaced when it was first deployed, or
@@ -146,7 +158,7 @@ class TreeCompleter {
   }
 
   // Makes the catalog's definition the head.
-  void AddLineage(const RunSpecPtr& current);
+  void AddLineage(const RunSpecPtr& current, bool is_unfinished);
   // The revision of a definition in a version. If rollbacks of the project lead
   // to that version, it is in the lineage of `later`. Otherwise that is none.
   RevisionId Adopt(const RunSpecPtr& spec, bool has_worked,
@@ -212,7 +224,7 @@ RevisionId TreeCompleter::NearestEqual(
   return nearest;
 }
 
-void TreeCompleter::AddLineage(const RunSpecPtr& current) {
+void TreeCompleter::AddLineage(const RunSpecPtr& current, bool is_unfinished) {
   RevisionId* link = &tree_.head;
   // Each step compares all kept definitions, so a large cluster needs a bound.
   constexpr size_t kMaxInferredRevisions = 12;
@@ -227,8 +239,7 @@ void TreeCompleter::AddLineage(const RunSpecPtr& current) {
   Revision& head = tree_.all.at(tree_.head);
   if (unsized_.contains(tree_.head) &&
       (!workload_->deployment_id.empty() ||
-       workload_->service_record.unproven ||
-       project_.unfinished.contains(UnfinishedKey(*current))))
+       workload_->service_record.unproven || is_unfinished))
     head.outcome = Revision::Outcome::kPending;
   tree_.is_returning = false;
   for (const auto& [key, each] : workload_->instances.all())
@@ -319,7 +330,8 @@ std::vector<std::pair<int64_t, bool>> VersionsByLineage(
 }
 
 // Returns whether the tree has changed.
-bool CompleteTree(State& state, const std::string& id, Project& project) {
+bool CompleteTree(const store::State& stored, State& state,
+                  const std::string& id, Project& project) {
   const RunSpecPtr current = state.catalog.FindSpec(id);
   const Workload* workload = state.FindWorkload(id);
   RevisionTree& tree = state.revisions[id];
@@ -327,7 +339,8 @@ bool CompleteTree(State& state, const std::string& id, Project& project) {
   TreeCompleter completer(workload, project, id, tree);
   const bool is_outdated =
       current && (tree.is_deleted || tree.latest != current->version);
-  if (is_outdated) completer.AddLineage(current);
+  if (is_outdated)
+    completer.AddLineage(current, IsListedAsUnfinished(stored, current));
   tree.is_deleted = !current;
   std::optional<RevisionId> later;
   for (const auto& [number, is_ancestor] : VersionsByLineage(project)) {
@@ -357,8 +370,9 @@ bool CompleteTree(State& state, const std::string& id, Project& project) {
 
 }  // namespace
 
-std::set<std::string> CompleteOlderRecords(
-    State& state, std::map<std::string, Project>& projects, io::WallTime now) {
+std::set<std::string> InferOlderHistory(
+    const store::State& stored, State& state,
+    std::map<std::string, Project>& projects, io::WallTime now) {
   // By the id of each app and pod that has or needs a tree. One outside a
   // project has "".
   std::map<std::string, std::string> owners;
@@ -379,26 +393,11 @@ std::set<std::string> CompleteOlderRecords(
   std::set<std::string> changed;
   Project none;
   for (const auto& [id, owner] : owners) {
-    if (CompleteTree(state, id, owner.empty() ? none : projects.at(owner)))
+    if (CompleteTree(stored, state, id,
+                     owner.empty() ? none : projects.at(owner)))
       changed.insert(id);
   }
   return changed;
-}
-
-void FillOlderFields(const State& state, const std::string& id,
-                     Project& project) {
-  const ProjectVersion* current = project.Find(project.current);
-  project.requested.clear();
-  project.unfinished.clear();
-  for (const auto& [service, spec] : ServicesOf(state.catalog, id)) {
-    const RevisionTree& tree = state.revisions.at(service);
-    if (tree.current().outcome == Revision::Outcome::kFailed)
-      project.unfinished.insert(UnfinishedKey(*spec));
-    if (current != nullptr && current->revisions.contains(service) &&
-        tree.all.at(current->revisions.at(service)).replicas !=
-            tree.current().replicas)
-      project.requested[service] = spec->instances;
-  }
 }
 
 }  // namespace quorate::marathon

@@ -37,14 +37,13 @@ struct VersionFiles {
 };
 
 // A translation of Compose files is named after the first release that had it.
-inline constexpr char kTranslationOf32[] = "3.2";
-inline constexpr char kTranslationOf33[] = "3.3";
+inline constexpr char kLatestTranslation[] = "3.3";
 
 // How the definition of one service was made.
 struct ServiceOrigin {
   // The one that has made its containers. Empty unless that was `mesos deploy`.
   std::string translation;
-  std::optional<bool> built;  // The commands of 3.3 and earlier do not say.
+  std::optional<bool> built;          // No value if its client has not said.
   std::vector<std::string> features;  // See FeaturesOf.
   // "FINGERPRINT@DIGEST" of the last build that the command has reported.
   std::string sources = {};
@@ -94,12 +93,6 @@ struct Project {
   std::string requester;
   std::optional<ProjectVersion> proposed;
   InstanceCounts stopped;  // What ran when the project was stopped.
-
-  // These are kept for releases before 3.5; see older_records.h. They are the
-  // numbers of instances that a running deployment has from a file, and the
-  // failed definitions, each as an id and the time of its configuration.
-  InstanceCounts requested;
-  std::set<std::string> unfinished;
 };
 
 // The id of the project of `spec`, which may be null. Empty if it has none.
@@ -114,9 +107,9 @@ std::set<std::string> ServiceIdsOf(const Catalog& catalog,
 std::vector<std::string> DifferingServices(const Catalog::Specs& a,
                                            const Catalog::Specs& b);
 
-// The keys and settings behind `spec` that the commands before 3.3 silently
-// ignore. Replicas share a volume without a key, so `instances` is the number
-// in the file.
+// The extension keys and settings behind `spec`, which the API lists as
+// `features`. Replicas share a volume without a key, so `instances` is the
+// number in the file.
 std::vector<std::string> FeaturesOf(const RunSpec& spec, int instances);
 
 bool HasNoInstances(const Catalog::Specs& services);

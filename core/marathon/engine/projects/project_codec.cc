@@ -118,17 +118,11 @@ std::string EncodeProject(const Project& project) {
   record.set_requester(project.requester);
   if (project.proposed)
     *record.mutable_proposed() = RecordOfVersion(0, *project.proposed);
-  const auto write = [](const InstanceCounts& counts, auto& field) {
-    for (const auto& [service, instances] : counts) {
-      records::Project::Count& count = *field.Add();
-      count.set_id(service);
-      count.set_instances(instances);
-    }
-  };
-  write(project.requested, *record.mutable_requested());
-  write(project.stopped, *record.mutable_stopped());
-  record.mutable_unfinished()->Add(project.unfinished.begin(),
-                                   project.unfinished.end());
+  for (const auto& [service, instances] : project.stopped) {
+    records::Project::Count& count = *record.add_stopped();
+    count.set_id(service);
+    count.set_instances(instances);
+  }
   return record.SerializeAsString();
 }
 
@@ -141,12 +135,8 @@ absl::StatusOr<std::map<std::string, Project>> LoadProjects(
     Project& project = projects[key.substr(kProjectPrefix.size())];
     project.current = record.current();
     project.restoring = {record.restoring(), record.restores_partly()};
-    for (const auto& count : record.requested())
-      project.requested[count.id()] = count.instances();
     for (const auto& count : record.stopped())
       project.stopped[count.id()] = count.instances();
-    project.unfinished = {record.unfinished().begin(),
-                          record.unfinished().end()};
     project.requester = record.requester();
     if (!record.has_proposed()) continue;
     project.proposed = DecodeProjectVersion(record.proposed());

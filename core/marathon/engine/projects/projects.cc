@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/marathon/engine/projects/older_records.h"
 #include "core/marathon/engine/projects/project_codec.h"
 #include "core/marathon/engine/projects/versions.h"
 #include "core/marathon/engine/recorder.h"
@@ -161,10 +160,6 @@ Projects::Projects(Context& context, FileStore& files)
 
 absl::Status Projects::Load(const store::State& stored) {
   ASSIGN_OR_RETURN(projects_, LoadProjects(stored));
-  State& state = context_.state;
-  for (const std::string& id :
-       CompleteOlderRecords(state, projects_, context_.clock.WallNow()))
-    context_.journal.Save(id, state.revisions.at(id));
   return absl::OkStatus();
 }
 
@@ -391,7 +386,6 @@ void Projects::Save(const std::string& id) {
       context_.journal.Put(VersionKey(id, number),
                            EncodeProjectVersion(number, version));
   }
-  FillOlderFields(context_.state, id, project);
   context_.journal.Put(ProjectKey(id), EncodeProject(project));
 }
 

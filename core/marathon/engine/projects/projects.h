@@ -36,9 +36,10 @@ class Projects {
   // Both arguments outlive this object.
   Projects(Context& context, FileStore& files);
 
-  // Follows LoadState, and precedes any use of State::revisions. DataLoss if a
-  // record cannot be decoded.
+  // DataLoss if a record cannot be decoded.
   absl::Status Load(const store::State& stored);
+  // The records may be converted between Load and Recover, which stores them.
+  std::map<std::string, Project>& loaded() { return projects_; }
   void Recover();
 
   // Empty for an id without a record.

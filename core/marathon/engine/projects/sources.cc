@@ -11,8 +11,6 @@
 namespace quorate::marathon {
 namespace {
 
-constexpr absl::string_view kSourcePrefix = "source:";
-
 bool NeedsFollower(const records::Source& source) {
   return source.has_repository() || source.state() != source.DEPLOYED;
 }

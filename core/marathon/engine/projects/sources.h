@@ -22,6 +22,9 @@
 
 namespace quorate::marathon {
 
+// The project's id follows it in the key of a source.
+inline constexpr absl::string_view kSourcePrefix = "source:";
+
 class Sources {
  public:
   // A pasted file, or a plan that nobody confirms, is forgotten when it has not

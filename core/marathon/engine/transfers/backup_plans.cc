@@ -21,7 +21,6 @@ namespace {
 
 using SeriesHistory = records::BackupPlan::Series;
 
-constexpr absl::string_view kBackupsKey = "backups:";
 constexpr absl::string_view kBackupScopeKey = "backup-scope:";
 constexpr char kBackupClusterKey[] = "backup-cluster";
 constexpr char kBackupCopyKey[] = "backup-copy";
@@ -111,16 +110,6 @@ absl::Status BackupPlans::Load(const store::State& stored) {
   if (stored.contains(kBackupClusterKey))
     cluster_ = stored.at(kBackupClusterKey);
   if (stored.contains(kBackupCopyKey)) copy_ = stored.at(kBackupCopyKey);
-  for (auto& [key, plan] : plans_) {
-    for (SeriesHistory& each : *plan.mutable_series()) {
-      // Releases before 3.5 did not record the creation.
-      if (each.has_last_success() || !each.backups().empty())
-        plan.set_created_repository(plan.settings().repository());
-      // Release 3.1 left passwords in errors.
-      each.set_last_error(
-          WithoutPasswords(each.last_error(), plan.settings().repository()));
-    }
-  }
   return absl::OkStatus();
 }
 

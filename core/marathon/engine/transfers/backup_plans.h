@@ -22,6 +22,9 @@
 
 namespace quorate::marathon {
 
+// The key of a plan follows it in the key of its record.
+inline constexpr char kBackupsKey[] = "backups:";
+
 // No volume can have this key as its name.
 std::string ReplicasKey(const std::string& app_id);
 bool IsReplicasKey(const std::string& key);

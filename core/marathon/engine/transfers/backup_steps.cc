@@ -274,17 +274,11 @@ Transfer::Done Transfer::BeginSnapshot() {
   }
   const volumes::Answer* answer = snapshot_->answer();
   if (answer == nullptr) return false;
-  const std::string agent = "the agent on " + source_.agent->name();
   if (std::ranges::count(answer->freezers(), "") > 0)
-    return DoWithoutSnapshot(
-        absl::UnimplementedError(agent + " has no cgroups"));
-  for (const volumes::Answer::Volume& each : answer->volumes()) {
-    if (!each.has_snapshot_directory()) {
-      return DoWithoutSnapshot(
-          absl::UnimplementedError(agent + " is of an earlier release"));
-    }
+    return DoWithoutSnapshot(absl::UnimplementedError(
+        "the agent on " + source_.agent->name() + " has no cgroups"));
+  for (const volumes::Answer::Volume& each : answer->volumes())
     absl::StrAppend(&snapshot_directories_, each.snapshot_directory(), "\n");
-  }
   return Then({{"copying on its disk", &Transfer::CopyAhead, "copy_ahead"}});
 }
 

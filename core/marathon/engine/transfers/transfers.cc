@@ -85,8 +85,6 @@ absl::Status Transfers::Load(const store::State& stored) {
     records::Transfer record;
     if (!record.ParseFromString(bytes))
       return absl::DataLossError("cannot load Marathon's record '" + key + "'");
-    // Release 3.1 left passwords in errors.
-    record.set_error(WithoutPasswords(record.error(), ""));
     records_[record.number()] = record;
   }
   if (const auto mark = stored.find(backup::kTrialKey);

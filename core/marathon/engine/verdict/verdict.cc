@@ -320,8 +320,7 @@ ServiceVerdict JudgeJob(const JobObservation& job) {
               "have ended, and all its services have worked"};
     case JobObservation::kUnconfirmed:
       return {ServiceVerdict::kUnknown, ServiceCause::kJobUnconfirmed, left,
-              "Chronos has not confirmed it; see that Chronos runs, and that "
-              "it and the masters are of release 3.3 or later"};
+              "Chronos has not confirmed it; see that Chronos runs"};
     case JobObservation::kRefused: {
       // Marathon keeps sending it, and the user may have removed the cause.
       ServiceVerdict verdict =

@@ -77,7 +77,7 @@ struct BalancerObservation {
     kLoading,  // Its HAProxy does not have the definition yet.
     kProbing,
     kLoaded,  // It has no connection to try.
-    kUnable,  // Its release, its rights or its limit keep it from trying one.
+    kUnable,  // Its rights or its limit keep it from trying one.
     kConnected,
     kCannotConnect,
   };

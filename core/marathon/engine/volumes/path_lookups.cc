@@ -106,7 +106,7 @@ bool PathLookups::AwaitsAgent(const std::string& key) const {
   return false;
 }
 
-// An agent of 3.1 answers without states, and counts as having no path.
+// A path for which the answer has no state counts as missing.
 void PathLookups::OnAnswer(const std::string& agent_id,
                            const volumes::Answer& answer) {
   const auto found = lookups_.find(answer.id());
