@@ -37,13 +37,12 @@ void AddProblemsOfJob(const Job& job, Millis now,
                      last.reason()));
   }
   if (job.definition.disabled()) return;
-  for (const auto& [number, run] : job.open_runs) {
-    if (!job.IsBlockedBy(run)) continue;
+  if (const Attempt* blocker = job.Blocker()) {
     add("job_blocked",
         absl::StrCat("starts no run, because one may still be running on the "
                      "silent host ",
-                     LastAttempt(run).hostname()),
-        RemedyForUnreachable(run));
+                     blocker->hostname()),
+        RemedyForSilentHost(*blocker));
     return;
   }
   const Run* next = job.NextToLaunch();

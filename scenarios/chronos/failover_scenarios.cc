@@ -171,6 +171,12 @@ sim::AgentNode& AwaitAgentOf(sim::World& world, ChronosCluster& c,
   return *c.cluster.agents().front();
 }
 
+std::string RetireCall(const std::string& agent_id) {
+  return absl::StrCat(
+      R"({"type":"MARK_AGENT_GONE","mark_agent_gone":{"agent_id":{"value":")",
+      agent_id, R"("}}})");
+}
+
 // A task on a partitioned agent may still be running, so its run is recorded as
 // lost instead of being retried, and the task is killed when the agent returns.
 // Only a concurrent job gives a run up.
@@ -208,9 +214,7 @@ SCENARIO(Chronos, AJobGoesOnWhenTheAgentOfItsRunIsRetired) {
   ChronosCluster c(world);
   c.user.AddPeriodic("job", 9, 60s, "'command':'sleep 30'");
   sim::AgentNode& agent = AwaitAgentOf(world, c, "job");
-  const std::string retire = absl::StrCat(
-      R"({"type":"MARK_AGENT_GONE","mark_agent_gone":{"agent_id":{"value":")",
-      agent.id(), R"("}}})");
+  const std::string retire = RetireCall(agent.id());
   agent.PowerOff();
   world.RunFor(5min);
   EXPECT_NOW(c.user.runs().starts("job").size() == 1);
@@ -219,6 +223,45 @@ SCENARIO(Chronos, AJobGoesOnWhenTheAgentOfItsRunIsRetired) {
   c.user.Verify(10min);
   EXPECT_NOW(c.user.Count("job", "lost") == 1);
   EXPECT_NOW(c.user.Count("job", "succeeded") >= 2);
+}
+
+SCENARIO(Chronos, AJobThatIsCreatedAgainWaitsForItsFormerRun) {
+  ChronosCluster c(world);
+  c.user.AddPeriodic("job", 1, 60s, "'command':'sleep 9999'");
+  sim::AgentNode& agent = AwaitAgentOf(world, c, "job");
+  c.cluster.Cut({agent}, c.cluster.Others(agent));
+  REQUIRE_NOW(c.user.Call("DELETE", "/job/job").status == 204);
+  c.group.AwaitLeader().Kill();
+  c.user.AddPeriodic("job", 1, 60s, "'command':'true'");
+  world.RunFor(5min);
+  EXPECT_NOW(absl::StrContains(c.user.Call("GET", "/job/job/runs").body,
+                               agent.id() + " --mark_gone --now'"));
+  c.cluster.Heal();
+  EXPECT_SOON(c.user.runs().starts("job").size() == 2, 5min);
+}
+
+// The master prunes the unreachable agent, and then reports TASK_UNKNOWN.
+SCENARIO(Chronos, ARunIsAwaitedAfterItsAgentIsForgotten) {
+  ChronosCluster c(world);
+  sim::MasterNode& master = c.cluster.AwaitLeader(60s);
+  master.ChangeFlags([](master::MasterOptions& flags) {
+    flags.registry_gc_interval = flags.registry_max_agent_age = 1min;
+  });
+  master.Kill();
+  master.Restart();
+  world.RunFor(2min);
+  c.user.AddPeriodic("job", 99, 60s, "'command':'sleep 9999'");
+  sim::AgentNode& agent = AwaitAgentOf(world, c, "job");
+  const std::string retire = RetireCall(agent.id());
+  c.cluster.Cut({agent}, c.cluster.Others(agent));
+  world.RunFor(20min);
+  EXPECT_NOW(absl::StrContains(c.user.Call("GET", "/job/job/runs").body,
+                               "TASK_UNKNOWN"));
+  EXPECT_NOW(c.user.runs().starts("job").size() == 1);
+  agent.PowerOff();
+  EXPECT_NOW(
+      c.client.Call(master.address(), "POST", "/api/v1", retire).status == 200);
+  EXPECT_SOON(c.user.runs().starts("job").size() == 2, 70s);
 }
 
 // The run outlasts SIGTERM, and the next is due every second.

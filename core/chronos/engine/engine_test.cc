@@ -321,7 +321,7 @@ TEST(TaskTest, TaskThatMayStillRunIsNeverRetried) {
   e.Post("{'name':'a'}");
   e.Post("{'name':'b','concurrent':true}");
   e.Launch();
-  e.Report("a", mesos::v1::TASK_UNKNOWN);
+  e.Report("a", mesos::v1::TASK_GONE_BY_OPERATOR);
   e.Report("b", mesos::v1::TASK_UNREACHABLE);
   e.AdvanceBy(10 * kMinute - 1);
   EXPECT_EQ(e.Outcomes("b"), "running");
@@ -423,7 +423,7 @@ TEST(TaskTest, EveryEndThatTheUserDidNotAskForIsAnError) {
         mesos::v1::TASK_LOST, mesos::v1::TASK_DROPPED,
         mesos::v1::TASK_GONE_BY_OPERATOR, mesos::v1::TASK_UNKNOWN}) {
     TestEngine e;
-    e.Post("{'name':'a','retries':0}");
+    e.Post("{'name':'a','retries':0,'concurrent':true}");
     e.Launch();
     e.Report("a", TASK_RUNNING);
     e.Report("a", state);
@@ -450,8 +450,41 @@ TEST(TaskTest, RecreatedJobDoesNotReuseTheIdOfATaskThatIsBeingKilled) {
   e.Post(kHourly);
   const std::string task_id = e.Offer().at(0).task_id().value();
   e.Call("DELETE", "/job/a");
-  e.Post(kHourly);
+  e.Post("{'name':'a','schedule':'R//PT1H','concurrent':true}");
   EXPECT_NE(e.Offer().at(0).task_id().value(), task_id);
+}
+
+TEST(TaskTest, RecreatedJobWaitsForTheRunOfTheDeletedOne) {
+  TestEngine e;
+  e.Post(kHourly);
+  e.Launch();
+  e.Call("DELETE", "/job/a");
+  e.Post(kHourly);
+  EXPECT_EQ(e.Launch(), "");
+  EXPECT_EQ(e.job("a").Blocker(), nullptr);
+  for (const auto state :
+       {mesos::v1::TASK_UNREACHABLE, mesos::v1::TASK_UNKNOWN}) {
+    e.Report("a", state);
+    EXPECT_EQ(e.Launch(), "");
+    EXPECT_NE(e.job("a").Blocker(), nullptr);
+    EXPECT_NE(Reason(e, "a").find("--mark_gone"), std::string::npos);
+  }
+  e.Report("a", TASK_KILLED);
+  EXPECT_EQ(e.Launch(), "a");
+}
+
+TEST(TaskTest, ForgottenRunIsAwaitedOnlyByAJobThatIsNotConcurrent) {
+  TestEngine e;
+  const store::State empty = e.stored();
+  e.Post(kHourly);
+  e.Launch();
+  e.Report("a", mesos::v1::TASK_UNKNOWN);
+  e.AdvanceBy(kDay);
+  EXPECT_EQ(e.Launch(), "");
+  EXPECT_NE(e.job("a").Blocker(), nullptr);
+  e.Call("DELETE", "/job/a");
+  e.Report("a", mesos::v1::TASK_UNKNOWN);
+  EXPECT_EQ(e.stored(), empty);
 }
 
 // Hourly jobs a and b, their dependent c, and its dependent d.

@@ -65,7 +65,8 @@ int Job::CountRuns(Run::State in_state) const {
 }
 
 const Run* Job::NextToLaunch() const {
-  if (!definition.concurrent() && CountRuns(Run::RUNNING) > 0) return nullptr;
+  if (!definition.concurrent() && (orphan || CountRuns(Run::RUNNING) > 0))
+    return nullptr;
   for (const auto& [number, run] : open_runs) {
     if (run.state() == Run::QUEUED) return &run;
   }
@@ -74,13 +75,26 @@ const Run* Job::NextToLaunch() const {
 
 bool Job::IsBlockedBy(const Run& run) const {
   return !definition.concurrent() && run.state() == Run::RUNNING &&
-         LastAttempt(run).state() == "TASK_UNREACHABLE";
+         IsOnSilentHost(LastAttempt(run));
 }
 
-std::string RemedyForUnreachable(const Run& run) {
+const Attempt* Job::Blocker() const {
+  for (const auto& [number, run] : open_runs) {
+    if (IsBlockedBy(run)) return &LastAttempt(run);
+  }
+  return !definition.concurrent() && orphan && IsOnSilentHost(*orphan)
+             ? &*orphan
+             : nullptr;
+}
+
+bool IsOnSilentHost(const Attempt& attempt) {
+  return attempt.state() == "TASK_UNREACHABLE" ||
+         attempt.state() == "TASK_UNKNOWN";
+}
+
+std::string RemedyForSilentHost(const Attempt& attempt) {
   return "start that host; if it is off for good, run " +
-         problems::Advice(problems::Remedy::kGiveUpAgent,
-                          LastAttempt(run).agent_id());
+         problems::Advice(problems::Remedy::kGiveUpAgent, attempt.agent_id());
 }
 
 }  // namespace quorate::chronos

@@ -39,6 +39,10 @@ struct Job {
   // Says where the job's named volumes are. Not stored.
   std::string volume_note;
 
+  // A task that was given up or deleted under this name, and has not ended.
+  // JobTable sets it.
+  std::optional<Attempt> orphan;
+
   const std::string& name() const { return definition.name(); }
   ScheduleCursor cursor() const;
   void set_cursor(const ScheduleCursor& cursor);
@@ -55,10 +59,13 @@ struct Job {
   // Whether the schedule goes on, and has consumed a time later than `time`.
   bool HasPassedTimeAfter(Millis time) const;
   int CountRuns(Run::State in_state) const;
-  // The oldest queued run, unless it has to wait for a running one; or null.
+  // The oldest queued run, unless it has to wait for a task that may still run;
+  // or null.
   const Run* NextToLaunch() const;
-  // True if `run` is unreachable, and holds back the job's later runs.
+  // True if `run` is on a silent host, and holds back the job's later runs.
   bool IsBlockedBy(const Run& run) const;
+  // The task on a silent host that holds back the job's runs, or null.
+  const Attempt* Blocker() const;
 };
 
 // An estimate of the memory that a definition takes.
@@ -69,8 +76,12 @@ inline size_t SizeOf(const JobDefinition& job, const Constraints& compiled) {
 
 inline bool IsFinal(Run::State state) { return state >= Run::SUCCEEDED; }
 
-// What ends the wait for the unreachable `run`.
-std::string RemedyForUnreachable(const Run& run);
+// True if the master cannot reach the task's agent, or has forgotten it. The
+// task may still be running.
+bool IsOnSilentHost(const Attempt& attempt);
+
+// What ends the wait for such a task.
+std::string RemedyForSilentHost(const Attempt& attempt);
 
 // The run has at least one attempt.
 inline const Attempt& LastAttempt(const Run& run) {

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/chronos/job/older_records.h"
 #include "io/status_macros.h"
 
 namespace quorate::chronos {
@@ -14,6 +15,7 @@ constexpr char kRestoredKey[] = "restored";
 constexpr char kJobPrefix[] = "job/";
 constexpr char kStatePrefix[] = "state/";
 constexpr char kOrphanPrefix[] = "orphan/";
+constexpr char kFormerPrefix[] = "former/";
 
 std::string RunPrefix(const std::string& name) {
   return absl::StrCat("run/", name, "/");
@@ -21,6 +23,10 @@ std::string RunPrefix(const std::string& name) {
 
 std::string RunKey(const std::string& name, uint64_t number) {
   return absl::StrCat(RunPrefix(name), number);
+}
+
+std::string FormerRunKey(const std::string& name, const std::string& task_id) {
+  return absl::StrCat(kFormerPrefix, name, "/", task_id);
 }
 
 absl::Status Unreadable(absl::string_view key) {
@@ -46,6 +52,23 @@ absl::Status JobTable::Load(const store::State& state) {
   for (const auto& [parent, children] : children_) {
     if (!jobs_.contains(parent)) return Unreadable(kJobPrefix + parent);
   }
+  return LoadFormerRuns(state);
+}
+
+absl::Status JobTable::LoadFormerRuns(const store::State& state) {
+  for (const auto& [key, value] : store::WithPrefix(state, kFormerPrefix)) {
+    Attempt attempt;
+    if (!attempt.ParseFromString(value)) return Unreadable(key);
+    // A leader of 3.5 removes only the orphan's own record.
+    if (!orphans_.contains(attempt.task_id())) {
+      changes_.Delete(key);
+      continue;
+    }
+    const absl::string_view rest = absl::StripPrefix(key, kFormerPrefix);
+    const std::string name(rest.substr(0, rest.find('/')));
+    former_runs_[attempt.task_id()] = {name, attempt};
+    FindOrphanOf(name);
+  }
   return absl::OkStatus();
 }
 
@@ -56,6 +79,7 @@ absl::Status JobTable::LoadJob(const store::State& state,
   if (!job.definition.ParseFromString(definition) || job.name() != name) {
     return Unreadable(kJobPrefix + name);
   }
+  ConvertOlderJob(job.definition);
   const auto stored = state.find(kStatePrefix + name);
   if (stored == state.end() || !job.state.ParseFromString(stored->second)) {
     return Unreadable(kStatePrefix + name);
@@ -132,6 +156,7 @@ Job& JobTable::Define(JobDefinition definition) {
   }
   changes_.Put(kJobPrefix + job.name(), job.definition.SerializeAsString());
   SaveState(job);
+  FindOrphanOf(job.name());
   return job;
 }
 
@@ -194,14 +219,45 @@ void JobTable::Archive(Job& job, const Run& run, int limit) {
   job.history.insert(std::move(node));
 }
 
-void JobTable::AddOrphan(const std::string& task_id,
-                         const std::string& agent_id) {
-  orphans_[task_id] = agent_id;
-  changes_.Put(kOrphanPrefix + task_id, agent_id);
+void JobTable::FindOrphanOf(const std::string& name) {
+  Job* job = Find(name);
+  if (job == nullptr) return;
+  job->orphan.reset();
+  for (const auto& [task_id, former] : former_runs_) {
+    if (former.job == name && (!job->orphan || IsOnSilentHost(former.attempt)))
+      job->orphan = former.attempt;
+  }
+  unindexed_.insert(name);
+}
+
+void JobTable::AddOrphan(const std::string& name, const Attempt& attempt) {
+  const std::string& task_id = attempt.task_id();
+  orphans_[task_id] = attempt.agent_id();
+  changes_.Put(kOrphanPrefix + task_id, attempt.agent_id());
+  former_runs_[task_id] = {name, attempt};
+  changes_.Put(FormerRunKey(name, task_id), attempt.SerializeAsString());
+  FindOrphanOf(name);
+}
+
+const Job* JobTable::SetOrphanState(const std::string& task_id,
+                                    const std::string& state) {
+  const auto found = former_runs_.find(task_id);
+  if (found == former_runs_.end()) return nullptr;
+  auto& [name, attempt] = found->second;
+  if (attempt.state() != state) {
+    attempt.set_state(state);
+    changes_.Put(FormerRunKey(name, task_id), attempt.SerializeAsString());
+    FindOrphanOf(name);
+  }
+  return Find(name);
 }
 
 void JobTable::RemoveOrphan(const std::string& task_id) {
   if (orphans_.erase(task_id) > 0) changes_.Delete(kOrphanPrefix + task_id);
+  if (const auto former = former_runs_.extract(task_id)) {
+    changes_.Delete(FormerRunKey(former.mapped().job, task_id));
+    FindOrphanOf(former.mapped().job);
+  }
 }
 
 bool JobTable::TakeRestoredMark() {

@@ -5,6 +5,7 @@
 //   state/NAME         JobState
 //   run/NAME/NUMBER    Run
 //   orphan/TASK_ID     the agent of a task that has no run and must be killed
+//   former/NAME/TASK_ID  the Attempt of an orphan that has run under that name
 //   restored           the store comes from a backup, and has had no leader
 
 #ifndef QUORATE_CORE_CHRONOS_ENGINE_JOB_TABLE_H_
@@ -62,7 +63,12 @@ class JobTable {
 
   // Task ID to agent ID. These tasks belong to deleted jobs or lost runs.
   const std::map<std::string, std::string>& orphans() const { return orphans_; }
-  void AddOrphan(const std::string& task_id, const std::string& agent_id);
+  // A job with this name has `attempt` as its Job::orphan, also if it is
+  // created later.
+  void AddOrphan(const std::string& name, const Attempt& attempt);
+  // Records the TaskState of an orphan. Returns the job with its name, or null.
+  const Job* SetOrphanState(const std::string& task_id,
+                            const std::string& state);
   void RemoveOrphan(const std::string& task_id);
 
   // True once, if the table was loaded from a restored backup.
@@ -73,8 +79,15 @@ class JobTable {
   void set_framework_id(const std::string& id);
 
  private:
+  struct FormerRun {
+    std::string job;
+    Attempt attempt;
+  };
+
   absl::Status LoadJob(const store::State& state, const std::string& name,
                        const std::string& definition);
+  absl::Status LoadFormerRuns(const store::State& state);
+  void FindOrphanOf(const std::string& name);
   void Unlink(const Job& job);
   void Measure(Job& job);
 
@@ -82,6 +95,8 @@ class JobTable {
   size_t bytes_ = 0;
   std::map<std::string, std::set<std::string>> children_;
   std::map<std::string, std::string> orphans_;
+  // By task ID. Release 3.5 has stored none for its orphans.
+  std::map<std::string, FormerRun> former_runs_;
   std::string framework_id_;
   bool restored_ = false;
 

@@ -127,12 +127,10 @@ void RunLedger::Admit(Job& job, Run& run, Millis now) {
   if (!job.definition.concurrent() && IsKnownToRun(job, now)) {
     std::string reason =
         "an earlier run was still running and the job is not concurrent";
-    for (const auto& [number, earlier] : job.open_runs) {
-      if (job.IsBlockedBy(earlier)) {
-        absl::StrAppend(&reason, "; that run is on the silent host ",
-                        LastAttempt(earlier).hostname(), ", so ",
-                        RemedyForUnreachable(earlier));
-      }
+    if (const Attempt* blocker = job.Blocker()) {
+      absl::StrAppend(&reason, "; that run is on the silent host ",
+                      blocker->hostname(), ", so ",
+                      RemedyForSilentHost(*blocker));
     }
     Record(job, run, Run::MISSED, reason, now);
   } else if (job.open_runs.size() > kMaxOpenRuns) {

@@ -146,12 +146,14 @@ void TaskTracker::OnUpdate(const TaskUpdate& update, Millis now) {
   // is no sign of the task having reached its agent.
   const bool was_delivered = !attempt.state().empty();
   if (update.fate == TaskFate::kStaging && !was_delivered) return;
-  if (update.state == attempt.state()) return;
+  if (update.state == attempt.state() && update.fate != TaskFate::kUnknown)
+    return;
   attempt.set_state(update.state);
   attempt.set_message(update.message.substr(0, kMaxMessageBytes));
   run.clear_wake_ms();
   table_.SaveRun(job, run);
-  if (update.fate == TaskFate::kUnreachable) {
+  if (update.fate == TaskFate::kUnreachable ||
+      (update.fate == TaskFate::kForgotten && !job.definition.concurrent())) {
     run.set_wake_ms(now + ToMillis(policy_.unreachable_timeout));
   } else if (!IsAlive(update.fate)) {
     attempt.set_ended_ms(now);
@@ -167,9 +169,13 @@ void TaskTracker::OnUpdate(const TaskUpdate& update, Millis now) {
 }
 
 void TaskTracker::OnUntrackedUpdate(const TaskUpdate& update) {
+  const Job* job = table_.SetOrphanState(update.task.task_id, update.state);
+  // A forgotten task is kept only while a job waits for it.
+  const bool is_awaited = update.fate == TaskFate::kForgotten &&
+                          job != nullptr && !job->definition.concurrent();
   if (IsAlive(update.fate)) {
     outbox_.kills.push_back(update.task);
-  } else if (update.fate != TaskFate::kUnreachable) {
+  } else if (update.fate != TaskFate::kUnreachable && !is_awaited) {
     table_.RemoveOrphan(update.task.task_id);
   }
 }
@@ -185,7 +191,7 @@ void TaskTracker::OnAttemptEnded(Job& job, Run& run, TaskFate fate,
   run.clear_giving_way();
   if (fate == TaskFate::kFinished) {
     ledger_.Close(job, run, Run::SUCCEEDED, "", now);
-  } else if (fate == TaskFate::kUnknown) {
+  } else if (fate == TaskFate::kUnknown || fate == TaskFate::kForgotten) {
     ledger_.Close(job, run, Run::LOST, reason, now);
   } else if (run.kill_requested()) {
     ledger_.Close(job, run, Run::KILLED, reason, now);
@@ -244,7 +250,7 @@ void TaskTracker::OnTime(Job& job, Millis now) {
       outbox_.events.push_back(
           EndOf(job, run, history::kind::kLost,
                 "given up while its host was unreachable"));
-      Orphan(run);
+      Orphan(job, run);
       ledger_.Close(job, run, Run::LOST,
                     "its agent stayed unreachable; the task is killed if the "
                     "agent returns",
@@ -305,14 +311,14 @@ void TaskTracker::Abandon(Job& job) {
     if (run.state() != Run::RUNNING) continue;
     outbox_.events.push_back(
         EndOf(job, run, history::kind::kStopped, "its job was deleted"));
-    Orphan(run);
+    Orphan(job, run);
   }
 }
 
-void TaskTracker::Orphan(const Run& run) {
+void TaskTracker::Orphan(const Job& job, const Run& run) {
   const TaskRef task = TaskOf(run);
   tasks_.erase(task.task_id);
-  table_.AddOrphan(task.task_id, task.agent_id);
+  table_.AddOrphan(job.name(), LastAttempt(run));
   outbox_.kills.push_back(task);
 }
 

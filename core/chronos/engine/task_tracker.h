@@ -28,8 +28,10 @@ enum class TaskFate {
   // it. Agents keep each update until it is acknowledged, so a task of which no
   // update was stored has never started.
   kAbsent,
-  kGone,     // Not running any more, but its result is unknown.
-  kUnknown,  // May still be running.
+  kGone,       // Not running any more, but its result is unknown.
+  kUnknown,    // It is given up, and may still be running.
+  kForgotten,  // The master has no record of its agent. It may still be
+               // running.
 };
 
 inline bool IsAlive(TaskFate fate) {
@@ -55,9 +57,10 @@ struct Placement {
 // Invariant: a run gets another attempt only if the previous one is known not
 // to be running. If that cannot be known, the run is recorded as lost.
 //
-// An unreachable run of a job that is not concurrent is never given up, because
-// the next run would start beside it. It stays open until its agent returns or
-// an operator retires that.
+// A job that is not concurrent starts no run while a task with its name may
+// still be running, even if the job was deleted in between. A run on an agent
+// that is unreachable or forgotten therefore stays open until that agent
+// returns or an operator retires it.
 class TaskTracker {
  public:
   static constexpr int kMaxUndelivered = 20;
@@ -111,7 +114,7 @@ class TaskTracker {
                       Millis now);
   void RetryOrClose(Job& job, Run& run, Run::State outcome,
                     const std::string& reason, Millis now);
-  void Orphan(const Run& run);
+  void Orphan(const Job& job, const Run& run);
 
   JobTable& table_;
   RunLedger& ledger_;

@@ -114,9 +114,16 @@ std::string ReasonOf(const Job& job, const Run& run) {
   if (job.IsBlockedBy(run)) {
     return "its host is silent, and no other run starts until this one is "
            "known to have ended; " +
-           RemedyForUnreachable(run);
+           RemedyForSilentHost(LastAttempt(run));
   }
   if (run.state() != Run::QUEUED) return run.reason();
+  if (job.orphan && !job.definition.concurrent()) {
+    return absl::StrCat(
+        "an earlier run under this name may still be running on ",
+        job.orphan->hostname(),
+        IsOnSilentHost(*job.orphan) ? "; " + RemedyForSilentHost(*job.orphan)
+                                    : "");
+  }
   return absl::StrCat(
       job.volume_note,
       job.volume_note.empty() || job.wait_reason.empty() ? "" : "; ",

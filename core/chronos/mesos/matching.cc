@@ -54,6 +54,8 @@ TaskFate FateOf(const TaskStatus& status) {
       return TaskFate::kRunning;
     case mesos::v1::TASK_UNREACHABLE:
       return TaskFate::kUnreachable;
+    case mesos::v1::TASK_UNKNOWN:
+      return TaskFate::kForgotten;
     case mesos::v1::TASK_FINISHED:
       return TaskFate::kFinished;
     case mesos::v1::TASK_FAILED:

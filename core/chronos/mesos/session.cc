@@ -198,6 +198,18 @@ void Session::OnError(const std::string& message) {
 
 void Session::OnEvent(const Event& event) {
   if (event.type() == Event::UPDATE) return OnUpdate(event.update().status());
+  if (event.has_failure() && !event.failure().has_executor_id()) {
+    // The master reports the retirement of an agent only for the tasks it
+    // knows.
+    const std::string& agent_id = event.failure().agent_id().value();
+    connection_->reconciler.AskAbout(
+        [&](const scheduler::Reconciler::Visitor& visit) {
+          for (const TaskRef& task : engine_.tasks().Tracked()) {
+            if (task.agent_id == agent_id) visit(task.task_id, agent_id);
+          }
+        });
+    return;
+  }
   if (const Event::Message& asked = event.message();
       asked.executor_id().value() == problems::kChannel &&
       asked.agent_id().value().empty()) {
