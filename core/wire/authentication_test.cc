@@ -24,21 +24,22 @@ using testing::Not;
 struct FakeAuthenticator final : Authenticator {
   explicit FakeAuthenticator(uint64_t seed) : nonces(seed) {}
 
-  std::optional<auth::Credential> Own(Purpose) override { return own; }
+  std::optional<crypto::Credential> Own(Purpose) override { return own; }
   bool Checks(Purpose) override { return !known.empty(); }
-  std::vector<auth::Verifier> Verifiers(Purpose,
-                                        const std::string& principal) override {
+  std::vector<crypto::Verifier> Verifiers(
+      Purpose, const std::string& principal) override {
     return known[principal];
   }
   bool Required(Purpose) override { return required; }
   io::Random& random() override { return nonces; }
 
   void Accept(const std::string& principal, const std::string& secret) {
-    known[principal].push_back(auth::MakeVerifier(secret, "salt of " + secret));
+    known[principal].push_back(
+        crypto::MakeVerifier(secret, "salt of " + secret));
   }
 
-  std::optional<auth::Credential> own;
-  std::map<std::string, std::vector<auth::Verifier>> known;
+  std::optional<crypto::Credential> own;
+  std::map<std::string, std::vector<crypto::Verifier>> known;
   bool required = false;
   io::SeededRandom nonces;
 };
@@ -114,8 +115,8 @@ TEST_F(LinkAuthenticationTest, EverySecretOfARotationWorks) {
 
 TEST_F(LinkAuthenticationTest, AWrongCredentialIsRefusedEvenIfOptional) {
   server_.Accept("agent", "secret");
-  for (const auth::Credential& wrong :
-       {auth::Credential{"agent", "guess"}, {"nobody", "secret"}}) {
+  for (const crypto::Credential& wrong :
+       {crypto::Credential{"agent", "guess"}, {"nobody", "secret"}}) {
     client_.own = wrong;
     EXPECT_THAT(Connect(), HasSubstr("or wrong secret"));
     EXPECT_EQ(link_, nullptr);
@@ -147,7 +148,7 @@ TEST_F(LinkAuthenticationTest, TheAcceptorMustProveItselfToo) {
 TEST_F(LinkAuthenticationTest, IterationsAreBoundedOnBothSides) {
   server_.Accept("agent", "secret");
   client_.own = {"agent", "secret"};
-  for (const uint32_t iterations : {0U, 1U, auth::kMaxIterations + 1}) {
+  for (const uint32_t iterations : {0U, 1U, crypto::kMaxIterations + 1}) {
     server_.known["agent"][0].iterations = iterations;
     EXPECT_THAT(Connect(), HasSubstr("out of bounds"));
   }
@@ -162,7 +163,7 @@ TEST_F(LinkAuthenticationTest, AProofIsGoodForOneExchangeAndOneTlsSession) {
   const std::string answer = *acceptor.Answer(offer, EncodeHandshake({}));
   const std::string proof = *dialer.OnFrame(answer);
   EXPECT_THAT(offer + proof, Not(HasSubstr("the secret")));
-  // The first release reads the handshake and ignores the rest.
+  // An offer is also a valid handshake.
   EXPECT_TRUE(DecodeHandshake(offer).ok());
 
   Challenge replayed(&server_, Purpose::kAgent, "session 1");

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/crc32c.h"
+#include "core/build/release.h"
 #include "core/wire/handshake.pb.h"
 
 namespace quorate::wire {
@@ -80,6 +81,12 @@ absl::StatusOr<uint32_t> CommonVersion(const Versions& mine,
   const uint32_t common = std::min(mine.newest, peers.newest);
   if (common >= std::max(mine.oldest, peers.oldest)) return common;
   const bool peer_is_old = peers.newest < mine.oldest;
+  if (peer_is_old && mine == Versions()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the peer speaks ", Describe(peers),
+                     " of the protocol, so its release is older than ",
+                     kPreviousRelease, ". ", UpgradePathAdvice()));
+  }
   return absl::FailedPreconditionError(absl::StrCat(
       "the peer speaks ", Describe(peers), " of the protocol, this program ",
       Describe(mine), ": upgrade ", peer_is_old ? "the peer" : "this program",

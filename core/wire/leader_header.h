@@ -6,7 +6,7 @@
 namespace quorate::wire {
 
 // Has the leader's host name, or is empty while no master announces one to the
-// agent. Agents of version 3.1 do not send it.
+// agent.
 inline constexpr char kLeaderHeader[] = "Quorate-Leader";
 
 }  // namespace quorate::wire

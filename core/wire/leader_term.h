@@ -15,18 +15,10 @@ namespace quorate::wire {
 // The header in which the leading master sends its term to a subscribing
 // framework. A client that has seen a newer term of the cluster disconnects.
 inline constexpr absl::string_view kTermHeader = "Quorate-Reign";
-[[deprecated]] inline constexpr absl::string_view kReignHeader = kTermHeader;
 
 // The text form of a term is "<cluster id in hex>/<generation>/<epoch>".
 std::string TermText(const LeaderTerm& term);
 std::optional<LeaderTerm> ParseTerm(absl::string_view text);
-[[deprecated]] inline std::string ReignText(const LeaderTerm& term) {
-  return TermText(term);
-}
-[[deprecated]] inline std::optional<LeaderTerm> ParseReign(
-    absl::string_view text) {
-  return ParseTerm(text);
-}
 
 // Returns true if both terms belong to one cluster and `a` precedes `b`.
 bool IsOlder(const LeaderTerm& a, const LeaderTerm& b);

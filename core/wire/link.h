@@ -30,11 +30,11 @@ inline constexpr absl::string_view kGreeting = "QRT/1\n";
 inline constexpr size_t kMaxFrameBytes = 64 << 20;
 // A link that has more than this queued refuses further messages.
 inline constexpr size_t kMaxQueuedBytes = 128 << 20;
-// All versions have the same frames. Version 2 marks a master that understands
-// the registry entries for maintenance and draining, 3 those for tokens and
-// secrets, and 4 those for the cluster network and reservation limits.
-inline constexpr uint32_t kProtocolVersion = 4;
-inline constexpr uint32_t kOldestProtocolVersion = 1;
+// Every release raises the protocol version, and the previous release's becomes
+// the oldest. Version 4 is that of 3.5. All versions have the same frames, and
+// nothing stores a version.
+inline constexpr uint32_t kProtocolVersion = 5;
+inline constexpr uint32_t kOldestProtocolVersion = kProtocolVersion - 1;
 
 enum class Purpose : uint32_t {
   kLog = 1,
@@ -42,9 +42,8 @@ enum class Purpose : uint32_t {
   kDetector = 3,  // The peer wants leader announcements.
 };
 
-// The inclusive range of protocol versions that a program supports. A release
-// that changes the protocol also supports the previous version, so that nodes
-// can be upgraded and downgraded one by one.
+// The inclusive range of protocol versions that a program supports. It has the
+// previous release's, so that nodes can be upgraded and downgraded one by one.
 struct Versions {
   uint32_t oldest = kOldestProtocolVersion;
   uint32_t newest = kProtocolVersion;

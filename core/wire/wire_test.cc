@@ -246,6 +246,26 @@ TEST_F(WireTest, VersionErrorNamesTheSideToUpgrade) {
                                  "speaks version 3"));
 }
 
+TEST_F(WireTest, LinksWithThePreviousReleaseInBothDirections) {
+  constexpr Versions kOfRelease35{1, 4};
+  for (const bool dials : {true, false}) {
+    versions_ = dials ? kOfRelease35 : Versions();
+    auto dialer = Dial("cluster-one", dials ? Versions() : kOfRelease35);
+    clock_.Advance(seconds(1));
+    EXPECT_EQ(dialer->version(), 4u);
+  }
+}
+
+TEST_F(WireTest, TheRefusalOfAnOlderReleaseNamesTheUpgradePath) {
+  versions_ = {1, 3};
+  auto dialer = Dial("cluster-one");
+  clock_.Advance(seconds(1));
+  EXPECT_FALSE(dialer->up());
+  EXPECT_THAT(client_.refusal,
+              testing::HasSubstr("older than 3.5. Upgrade every host to "
+                                 "Quorate 3.5 first, or stop Quorate"));
+}
+
 TEST_F(WireTest, ARangeThatIsNoneIsNoHandshake) {
   EXPECT_FALSE(DecodeHandshake(EncodeHandshake({.versions = {2, 1}})).ok());
 }

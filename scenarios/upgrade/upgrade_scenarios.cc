@@ -18,7 +18,8 @@ using sim::Fault;
 constexpr uint32_t kNow = wire::kProtocolVersion;
 // The next release also speaks this release's protocol; the one after it does
 // not.
-constexpr wire::Versions kThis{kNow, kNow};
+constexpr wire::Versions kPrevious{kNow - 2, kNow - 1};
+constexpr wire::Versions kThis;
 constexpr wire::Versions kNext{kNow, kNow + 1};
 constexpr wire::Versions kAfterNext{kNow + 1, kNow + 2};
 
@@ -93,6 +94,18 @@ SCENARIO(Upgrade, ReplicasRollToTheNextReleaseAndBack) {
   EXPECT_SOON(AllSpeak(log, kNow), 30s);
   EXPECT_SOON(log.Converged(), 30s);
   EXPECT_NOW(world.faults().of(Fault::kUpgrade) == 6);
+}
+
+// This release links with the previous one, whichever of them leads.
+SCENARIO(Upgrade, ReplicasRollToThePreviousReleaseAndBack) {
+  auto random = world.NewRandom(kScenarioStream);
+  sim::LogCluster log(world, Electing(3));
+  EXPECT_SOON(Leader(log) >= 0, 30s);
+  Roll(world, log, *random, kPrevious);
+  EXPECT_SOON(AllSpeak(log, kNow - 1), 30s);
+  Roll(world, log, *random, kThis);
+  EXPECT_SOON(AllSpeak(log, kNow), 30s);
+  EXPECT_SOON(log.Converged(), 30s);
 }
 
 // Partitions come and go during an upgrade. No acknowledged entry is lost, and
