@@ -87,15 +87,10 @@ def build(source: pathlib.Path, binaries: pathlib.Path, output: pathlib.Path,
 
 def release_of(binaries: pathlib.Path, target: Target = NATIVE) -> str:
     """Quorate's own version, as the agent's helpers report it."""
-    fetcher = binaries / "mesos-fetcher"
-    if fetcher.exists():
-        text = subprocess.run([*target.emulator, fetcher, "--version"],
-                              capture_output=True, text=True).stdout
-        if found := re.search(r"\(Quorate ([\d.]+)", text):
-            return found[1]
-    # Version 2 numbered its packages as the Mesos that it reports.
-    return subprocess.check_output([binaries / "mesos-master", "--version"],
-                                   text=True).split()[1]
+    text = subprocess.check_output(
+        [*target.emulator, binaries / "mesos-fetcher", "--version"], text=True)
+    [release] = re.findall(r"\(Quorate ([\d.]+)", text)
+    return str(release)
 
 
 def version_of(source: pathlib.Path, binaries: pathlib.Path, rebuild: int,

@@ -11,6 +11,8 @@ PROGRAMS=usr/local/libexec/quorate
 # restarting mesos-containers would kill every task.
 RESTARTED="mesos-master mesos-agent mesos-renew marathon chronos"
 RELOADED="marathon-haproxy marathon-dns"
+# A release runs only beside the previous one; see core/build/release.h.
+PREVIOUS=3.5
 
 usage() {
   cat <<'HELP'
@@ -19,7 +21,8 @@ usage: install.sh [--uninstall]
 Installs Quorate in /usr/local, or replaces the version that is there and
 restarts the services that run. Tasks keep running. It neither enables nor starts
 a service, never changes a file in /etc that exists, and refuses to replace the
-files or running services of other software, such as Apache Mesos.
+files or running services of other software, such as Apache Mesos. It also
+refuses to replace a running release that is older than the previous one.
 
 --uninstall stops the services and removes the programs. Configuration, users and
 data stay. With DESTDIR=DIRECTORY, only files below that directory change.
@@ -75,6 +78,25 @@ check_conflicts() {
         "it first"
     fi
   done
+}
+
+check_installed_release() {
+  [ -e "$MANIFEST" ] && [ -d "$ROOT/run/systemd/system" ] || return 0
+  installed=$("$ROOT/$PROGRAMS/mesos-fetcher" --version 2>/dev/null |
+    sed -n 's/.*(Quorate \(.*\))/\1/p')
+  # Programs that do not run any more must not prevent their own repair.
+  oldest=$(printf '%s\n' "$PREVIOUS" "${installed:-$PREVIOUS}" | sort -V |
+    head -n 1)
+  [ "$oldest" != "$PREVIOUS" ] || return 0
+  running=
+  for unit in $RESTARTED $RELOADED; do
+    if systemctl --quiet is-active "$unit"; then running="$running $unit"; fi
+  done
+  [ -z "$running" ] ||
+    die "Quorate $installed runs on this host, and cannot share a cluster with" \
+      "this release. Upgrade every host to Quorate $PREVIOUS first, or stop" \
+      "Quorate on all hosts ('systemctl stop$running' here), install this" \
+      "release and start it again."
 }
 
 # Renames each file into place, so that running programs keep the old one.
@@ -147,6 +169,7 @@ install_quorate() {
   files=$(find usr ! -type d | LC_ALL=C sort)
   check_system
   check_conflicts
+  check_installed_release
   install_files
   if [ -z "$ROOT" ] && command -v systemd-sysusers >/dev/null; then
     systemd-sysusers /usr/local/lib/sysusers.d/*.conf

@@ -5,11 +5,16 @@
 
 import os
 import pathlib
+import re
 import subprocess
 import tempfile
 import unittest
 
 from prod.deb import libraries, programs, stage, testing
+
+[PREVIOUS] = re.findall(r'kPreviousRelease\[\] = "(.*)"',
+                        pathlib.Path("core/build/release.h").read_text())
+ADVICE = f"Upgrade every host to Quorate {PREVIOUS} first, or stop"
 
 
 class TarballTest(unittest.TestCase):
@@ -40,6 +45,14 @@ class TarballTest(unittest.TestCase):
     def stub(self, command, output):
         (self.directory / command).write_text("#!/bin/sh\necho '%s'\n" % output)
         (self.directory / command).chmod(0o755)
+
+    def stub_systemd(self, running):
+        """Only the unit `running` is active."""
+        (self.root / "run/systemd/system").mkdir(parents=True, exist_ok=True)
+        systemctl = self.directory / "systemctl"
+        systemctl.write_text(
+            f'#!/bin/sh\n[ "$*" = "--quiet is-active {running}" ]\n')
+        systemctl.chmod(0o755)
 
     def files(self):
         return {path for path in self.root.rglob("*")
@@ -108,6 +121,52 @@ class TarballTest(unittest.TestCase):
         self.assertFalse(self.root.exists())
         (self.root / "usr/libexec/quorate").mkdir(parents=True)
         self.assertIn("Debian packages", self.run_script(status=1))
+
+    def test_an_old_release_is_replaced_only_while_it_is_stopped(self):
+        self.run_script()
+        fetcher = self.prefix / "libexec/quorate/mesos-fetcher"
+        for release, running, is_refused in (
+                ("3.4.0", "marathon", True), ("3.2.0", "marathon-dns", True),
+                ("3.4.0", "nothing", False),
+                (PREVIOUS + ".0", "marathon", False),
+                ("10.0.0", "marathon", False)):
+            with self.subTest(release=release, running=running):
+                old = f"#!/bin/sh\necho 'mesos-fetcher (Quorate {release})'\n"
+                fetcher.write_text(old)
+                self.stub_systemd(running)
+                message = self.run_script(status=int(is_refused))
+                self.assertEqual(fetcher.read_bytes() == old.encode(),
+                                 is_refused)
+                if is_refused:
+                    self.assertIn(ADVICE, message)
+                    self.assertIn(f"'systemctl stop {running}'", message)
+
+    def test_an_old_package_is_replaced_only_while_it_is_stopped(self):
+        for package, version, running, is_refused in (
+                ("quorate", "3.4.0+git1.abc", "mesos-agent", True),
+                ("quorate", "1.12.0+git1.abc", "mesos-master", True),
+                ("quorate-marathon", "3.2.0", "marathon", True),
+                ("quorate-marathon", "3.2.0", "mesos-master", False),
+                ("quorate", "3.4.0", "nothing", False),
+                ("quorate", PREVIOUS + ".0", "mesos-master", False)):
+            with self.subTest(package, version=version, running=running):
+                self.stub_systemd(running)
+                done = subprocess.run(
+                    ["sh", "prod/deb/debian/quorate.preinst", "upgrade",
+                     version], text=True, capture_output=True,
+                    env={"PATH": "%s:%s" % (self.directory, os.defpath),
+                         "DPKG_ROOT": str(self.root),
+                         "DPKG_MAINTSCRIPT_PACKAGE": package})
+                self.assertEqual(done.returncode, is_refused, done.stderr)
+                self.assertEqual(ADVICE in done.stderr, is_refused)
+
+    def test_each_package_with_programs_has_the_preinst(self):
+        checked = {package.name.partition("_")[0]
+                   for package in self.build.packages
+                   if b"is-active" in subprocess.run(
+                       ["dpkg-deb", "--info", package, "preinst"],
+                       capture_output=True).stdout}
+        self.assertEqual(checked, {each.package for each in programs.PROGRAMS})
 
     def test_the_debian_package_is_refused_while_the_tarball_is_installed(self):
         def preinst():
