@@ -29,7 +29,7 @@ CHECKS = {
     "readme": "python3 -m prod.e2e.packages.fresh_machine readme",
     "all": "./dev test --all",
     "lint": "./dev lint",
-    "release": "./dev test --release --test_env=QUORATE_PASSED={passed}",
+    "release": "./dev test --release",
     "hunt": "./dev hunt --minutes=30 --hunt={hunt}",
     "deep-search": "{bazel} run //core/log/paxos:explore -- --deep",
     "chaos": "./dev chaos --minutes=15 --seed={seed}",
@@ -131,8 +131,7 @@ class Round:
 
     def execute(self, name: str, key: str) -> str:
         command = [word.format(bazel=BAZEL, seed=self.seed.read_text(), key=key,
-                               output=self.directory / "dist", hunt=self.hunt,
-                               passed=self.directory.resolve() / "released.tsv")
+                               output=self.directory / "dist", hunt=self.hunt)
                    for word in CHECKS[name].split()]
         due: set[str] = set()
         success = "passed"

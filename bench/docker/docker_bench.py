@@ -236,10 +236,10 @@ def parse() -> argparse.Namespace:
                         help="for which each round measures CPU use")
     parser.add_argument("--only", nargs="+", choices=MEASURES,
                         default=list(MEASURES))
-    parser.add_argument("--against", choices=released.TESTED,
-                        help="an earlier release, which takes Docker's place")
-    parser.add_argument("--also", choices=released.TESTED,
-                        help="an earlier release, on a third host")
+    parser.add_argument("--against", choices=[released.RELEASE],
+                        help="the previous release, which takes Docker's place")
+    parser.add_argument("--also", choices=[released.RELEASE],
+                        help="the previous release, on a third host")
     parser.add_argument("--json", action="store_true", help="print all samples")
     parser.add_argument("--growth", type=int, nargs="+", metavar="COUNT",
                         help="instead measures Quorate's memory and disk "
@@ -281,8 +281,7 @@ def boot_peer(site: founded.Site, release: str | None,
         return systems.Docker(site, number)
     directory = site.directory / f"release{number}"
     directory.mkdir()
-    peer = systems.Quorate(
-        site, number, released.packages(released.TESTED[release], directory))
+    peer = systems.Quorate(site, number, released.packages(directory))
     peer.name = release
     return peer
 

@@ -18,7 +18,7 @@ from prod.e2e.formats import released
 # The parts that depend most on a calm disk run first.
 PARTS = {"log": "The replicated log", "failover": "A killed leader",
          "nomad": "Beside Nomad", "docker": "Beside Docker"}
-PREVIOUS = list(released.TESTED)[-1]
+PREVIOUS = released.RELEASE
 
 
 def measure(name: str, flags: argparse.Namespace) -> None:

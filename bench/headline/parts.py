@@ -32,7 +32,7 @@ class Parts:
         self._binaries = {OURS: binaries, previous: scratch}
         (scratch / "prod").mkdir()
         for file in (binaries / "prod/e2e",
-                     *released.programs(released.TESTED[previous]).iterdir()):
+                     *released.programs().iterdir()):
             (scratch / "prod" / file.name).symlink_to(file)
 
     def _is_calm(self) -> bool:

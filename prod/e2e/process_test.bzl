@@ -2,13 +2,16 @@
 
 load("//third_party:python.bzl", "python_test")
 
+# The tags of a test that builds the previous release, which takes half an hour.
+RELEASE_TAGS = ["release", "requires-network", "slow"]
+
 def process_test(name, data, size = "medium", tags = [], downloads = [], src = None, env = {}, quick = False, **kwargs):
     """Runs NAME.py with the end-to-end harness.
 
     The test gets a network namespace of its own, and runs beside others, so
     `./dev test` fetches its downloads beforehand. One with the tag
     "requires-network" uses the host's network, and runs alone; that is for
-    tests that build an earlier release. All are `local`, because the sandbox
+    tests that build the previous release. All are `local`, because the sandbox
     hides what pidfds and /proc show.
 
     Args:

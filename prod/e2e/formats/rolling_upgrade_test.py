@@ -1,4 +1,4 @@
-"""Upgrades a busy cluster of version 2, one daemon at a time."""
+"""Upgrades a busy cluster of the previous release, and downgrades it again."""
 
 import os
 import pathlib
@@ -107,7 +107,7 @@ class RollingUpgradeTest(unittest.TestCase):
             self.await_answer(name, port, "/v2/apps" if name == "marathon"
                               else "/v1/scheduler/jobs")
 
-    def start_version_2(self):
+    def start_previous_release(self):
         if self.ZOOKEEPER:
             self.cluster.start_zookeeper()
         for index in range(self.layout.masters):
@@ -169,8 +169,9 @@ class RollingUpgradeTest(unittest.TestCase):
                 for task in self.call("marathon", "GET", "/v2/tasks")["tasks"]
                 if task["appId"] != "/pod"}
 
-    def expect_upgrade(self, port):
-        self.upgraded.add("%s:%d" % (HOST, port))
+    def expect_replacement(self, port, programs):
+        change = self.upgraded.add if programs == NEW else self.upgraded.remove
+        change("%s:%d" % (HOST, port))
         self.await_cluster()
         self.assertEqual(self.pages(), self.first_pages)
         await_true("the same tasks run",
@@ -179,27 +180,28 @@ class RollingUpgradeTest(unittest.TestCase):
         self.assertEqual([daemon.get("error") for daemon in daemons],
                          [None] * 11)
         self.assertEqual(
-            {d["address"] for d in daemons if d["quorate_version"]},
+            {d["address"] for d in daemons
+             if not d["quorate_version"].startswith(released.RELEASE)},
             self.upgraded)
 
-    def upgrade(self):
+    def replace_daemons(self, programs):
         """One agent goes first and one last, so that each version of an agent
         meets each version of a master."""
-        def upgrade_agent(index):
-            self.start_agent(index, NEW)
-            self.expect_upgrade(self.layout.agent_port(index))
+        def replace_agent(index):
+            self.start_agent(index, programs)
+            self.expect_replacement(self.layout.agent_port(index), programs)
 
-        upgrade_agent(0)
+        replace_agent(0)
         leader = self.cluster.await_leader()
         for index in sorted(range(3), key=lambda index: index == leader):
             self.cluster.masters[index].stop(10)
-            self.start_master(index, NEW)
-            self.expect_upgrade(self.layout.master_port(index))
+            self.start_master(index, programs)
+            self.expect_replacement(self.layout.master_port(index), programs)
         for (name, port), process in self.frameworks.items():
             process.stop(10)
-            self.start_framework(name, port, NEW)
-            self.expect_upgrade(port)
-        upgrade_agent(1)
+            self.start_framework(name, port, programs)
+            self.expect_replacement(port, programs)
+        replace_agent(1)
 
     def expect_old_tasks_are_managed(self):
         (self.folder / "gate").touch()
@@ -239,7 +241,7 @@ class RollingUpgradeTest(unittest.TestCase):
                 "name": name, "command": "true",
                 "schedule": "R/2099-01-01T00:00:00Z/P1D"})
 
-        self.start_version_2()
+        self.start_previous_release()
         restart(OLD, NEW, NEW)
         # The first instance gets all requests, and must be a standby.
         for name, ports in self.ports.items():
@@ -251,22 +253,22 @@ class RollingUpgradeTest(unittest.TestCase):
         events = self.mesos("events")
         self.assertRegex(events, "(?s)/early +created.*job:early +created")
         restart(OLD, OLD, OLD)
-        create("unrecorded")
-        self.assertIn("upgrade it",
-                      self.mesos.run("events", status=None).stderr)
+        self.assertEqual(self.mesos("events"), events)
+        create("late")
+        events = self.mesos("events")
+        self.assertRegex(events, "(?s)/late +created.*job:late +created")
         restart(NEW, NEW, NEW)
         self.assertEqual(self.mesos("events"), events)
 
     def test_tasks_apps_jobs_and_volumes_are_kept(self):
-        self.start_version_2()
+        self.start_previous_release()
         self.deploy_apps()
         self.start_jobs()
         await_true("all tasks run", lambda: len(self.running_tasks()) == 6)
         self.first_tasks, self.first_pages = self.running_tasks(), self.pages()
         self.assertEqual(len(self.first_pages), 4)
-        self.assertEqual(
-            self.mesos("version", "--daemons").count(" 1 or 2 "), 11)
-        self.upgrade()
+        for programs in NEW, OLD, NEW:
+            self.replace_daemons(programs)
         self.expect_old_tasks_are_managed()
 
 

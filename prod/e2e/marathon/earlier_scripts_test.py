@@ -1,4 +1,4 @@
-"""What scripts did with release 3.0 still works, and loses no data."""
+"""Scripts that delete, rename and create apps again lose no data."""
 
 import json
 import os
@@ -23,7 +23,7 @@ def database(name, path="data", size=8):
              "persistent": {"size": size}}]})
 
 
-class EarlierScriptsTest(MarathonTest):
+class ScriptsTest(MarathonTest):
     def command(self, *arguments, **options):
         return self.mesos(*arguments, "--master=" + self.cluster.layout.url,
                           **options)

@@ -1,11 +1,10 @@
-"""A script that reads the output of QUORATE_RELEASE can read today's.
+"""A script that reads the output of the previous release can read today's.
 
 everyday.txt runs on a new host of each. A table may gain columns at its end,
 and an object may gain keys.
 """
 
 import json
-import os
 import pathlib
 import re
 import subprocess
@@ -102,7 +101,6 @@ class EverydayTest(unittest.TestCase):
     def test_statuses_columns_and_keys_remain(self):
         support.require_root()
         earlier = released.packages(
-            released.TESTED[os.environ["QUORATE_RELEASE"]],
             self.enterContext(debian_trees.scratch_directory()))
         old = list(run_script(earlier))
         new = list(run_script(support.packages()))

@@ -1,12 +1,12 @@
-"""Writes the files of a host from `mesos init`, with one release's packages.
+"""Writes the files of a host from `mesos init`, with the previous release.
 
-    python3 -m prod.e2e.released.host_fixture RELEASE OUTPUT.tar.xz
+    python3 -m prod.e2e.released.host_fixture OUTPUT.tar.xz
 
 The archive has the host's settings and state as a power cut would leave them,
 the restic repositories, and root's files. Those include the cluster's backup,
 and the release's own description of its state in answers.json, logs and usage.
 OUTPUT-trial.tar.xz has a second host, which restored that backup as a trial.
-It needs root, and release 3.4 or later.
+It needs root.
 """
 
 import functools
@@ -51,9 +51,9 @@ def _start_trial(original: machine.Machine, spare: machine.Machine) -> None:
             --password_file=/root/password""")
 
 
-def main(release: str, output: str) -> None:
+def main(output: str) -> None:
     with debian_trees.scratch_directory() as directory:
-        packages = released.packages(released.TESTED[release], directory)
+        packages = released.packages(directory)
         with blog.Blog() as site:
             host = site.boot(1, packages)
             host.run("mesos init")
@@ -68,8 +68,9 @@ def main(release: str, output: str) -> None:
             host.run(f"mesos {blog.LOGS} > logs; mesos {blog.USAGE} > usage")
             blog.schedule_backups(host)
             host.run("mesos backup cluster.backup")
-            _archive(host, (*records.OF_RELEASE[release], records.SCHEDULE,
-                            records.VERDICTS, *records.OF_THE_HOSTS), output)
+            _archive(host, (*records.OF_RELEASE[released.RELEASE],
+                            records.SCHEDULE, records.VERDICTS,
+                            *records.OF_THE_HOSTS), output)
             spare = site.boot(2, packages)
             _start_trial(host, spare)
             _archive(spare, (*records.OF_A_TRIAL, records.AGENTS),
@@ -77,6 +78,6 @@ def main(release: str, output: str) -> None:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 3:
+    if len(sys.argv) != 2:
         sys.exit(__doc__)
-    main(sys.argv[1], sys.argv[2])
+    main(sys.argv[1])

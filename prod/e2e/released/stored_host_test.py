@@ -66,12 +66,29 @@ class Version31Test(StoredHostTest):
         self.restore("/shop/rows")
         self.await_page(shop.BACKED_UP)
 
+    def assert_the_same_files_change_nothing(self):
+        """A step runs again only if its configuration gets a new time."""
+        def containers():
+            answer = founded.ask(self.host, records.MARATHON,
+                                 "/v2/apps?id=/shop/&embed=apps.tasks")
+            return {app["id"]: (app["versionInfo"]["lastConfigChangeAt"],
+                                sorted(task["id"] for task in app["tasks"]
+                                       if task["state"] == "TASK_RUNNING"))
+                    for app in answer["apps"]}
+
+        eventually(lambda: self.assertEqual(
+            len(containers()["/shop/web"][1]), 3))
+        before = containers()
+        founded.run(self.host, "mesos deploy shop")
+        self.assertEqual(containers(), before)
+
     def test_the_host_starts_on_its_files(self):
         self.boot(1, "etc var srv root")
         self.start()
         self.await_page(shop.CURRENT)
         self.assert_kept(self.RECORDS)
         eventually(lambda: self.assert_kept(records.OF_THE_HOSTS))
+        self.assert_the_same_files_change_nothing()
         founded.run(self.host, "mesos volume restore /db/store")
         self.assertEqual(self.host.run("mesos exec /db/store cat data/starts"),
                          "start\nstart\n")

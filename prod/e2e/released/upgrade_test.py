@@ -1,10 +1,9 @@
-"""Upgrades three hosts from an earlier release's packages, under load.
+"""Upgrades three hosts from the previous release's packages, under load.
 
-The runs for 3.3 and later end with the downgrades of CHANGELOG.md.
+It then follows the downgrade of CHANGELOG.md, and upgrades again.
 """
 
 import functools
-import os
 import re
 import unittest
 
@@ -13,25 +12,20 @@ from prod.e2e.packages import debian_trees, founded, support
 from prod.e2e.packages.support import eventually
 from prod.e2e.released import blog, records, shop
 
-RELEASE = os.environ["QUORATE_RELEASE"]
-HAS_WIKI = RELEASE != "3.1"
-HAS_BLOG = RELEASE not in ("3.1", "3.2")
+RECORDS = records.OF_RELEASE[released.RELEASE]
 
 
 def setUpModule():
-    global OLDER, OLD, NEW
+    global OLD, NEW
     support.require_root()
     directory = unittest.enterModuleContext(debian_trees.scratch_directory())
-    OLD = released.packages(released.TESTED[RELEASE], directory)
-    if RELEASE == "3.3":
-        OLDER = released.packages(released.VERSION_3_2, directory / "3.2")
+    OLD = released.packages(directory)
     NEW = support.packages(serial=2)
 
 
 class UpgradeTest(unittest.TestCase):
     def setUp(self):
-        self.site = site = self.enterContext(
-            blog.Blog() if HAS_BLOG else shop.Shop())
+        self.site = site = self.enterContext(blog.Blog())
         self.hosts = {f"10.0.0.{n}": site.boot(n, OLD) for n in (1, 2, 3)}
         for host in self.hosts.values():
             self.addCleanup(support.save_journal, self, host)
@@ -40,10 +34,8 @@ class UpgradeTest(unittest.TestCase):
         for host in others:
             host.run(join)
         site.populate(self.first, *others)
-        if HAS_BLOG:
-            site.add_blog(self.first)
-        if HAS_WIKI:
-            site.add_wiki(self.first)
+        site.add_blog(self.first)
+        site.add_wiki(self.first)
 
     def tasks(self, app=""):
         """The hosts of the running tasks, by task id."""
@@ -56,7 +48,7 @@ class UpgradeTest(unittest.TestCase):
         return [self.hosts[ip] for ip in sorted(self.hosts, key=leader.__eq__)]
 
     def assert_build(self, serial, release=""):
-        """All earlier releases have the serial number 1."""
+        """The previous release has the serial number 1."""
         for ip, host in self.hosts.items():
             for port in 5050, 5051:
                 build = founded.ask(host, port, "/version")
@@ -71,9 +63,9 @@ class UpgradeTest(unittest.TestCase):
     def upgrade(self):
         """Follows the manual, and deploys with each mix of releases."""
         before = self.tasks()
-        self.assertEqual(len(before), 4 + 3 * HAS_WIKI + 2 * HAS_BLOG)
+        self.assertEqual(len(before), 9)
         ask = functools.partial(founded.ask, self.first)
-        stored = answers.read(records.OF_RELEASE[RELEASE], ask)
+        stored = answers.read(RECORDS, ask)
         for host in self.leader_last():
             founded.install(host, NEW)
             eventually(lambda: founded.run(host, "mesos status"))
@@ -81,21 +73,15 @@ class UpgradeTest(unittest.TestCase):
             self.assertEqual(self.tasks(), before)
             self.assertEqual(shop.fetch(host), shop.CURRENT)
         self.assert_build(serial=2)
-        if HAS_WIKI:
-            answers.assert_kept(records.OF_RELEASE[RELEASE], stored, ask)
-            self.site.use_wiki(self.first)
+        answers.assert_kept(RECORDS, stored, ask)
+        self.site.use_wiki(self.first)
 
     def use_the_blog(self):
         """Deploys the unchanged commit, and then rolls back to a version that
-        the earlier release has stored. The follower of 3.3 is replaced on the
-        way. That release recorded no sources, so its image is built again."""
-        follower = self.tasks("/blog/source.follower")
+        the earlier release has stored."""
         web = self.tasks("/blog/web")
         founded.run(self.first, "mesos follow blog --now")
-        if RELEASE == "3.3":
-            self.assertNotEqual(self.tasks("/blog/source.follower"), follower)
-        else:
-            self.assertEqual(self.tasks("/blog/web"), web)
+        self.assertEqual(self.tasks("/blog/web"), web)
         self.site.use_blog(self.first)
         # Its volume would keep a host from a drain.
         founded.run(self.first, "mesos down blog")
@@ -114,8 +100,8 @@ class UpgradeTest(unittest.TestCase):
         self.assertEqual(support.get(added), "new\n")
         founded.run(self.first, "mesos rollback shop; mesos history shop")
         self.assertIn("404", self.first.run("curl -si " + added))
-        if HAS_WIKI:  # Its volumes would keep two more hosts from a drain.
-            founded.run(self.first, "mesos stop wiki")
+        # Its volumes would keep two more hosts from a drain.
+        founded.run(self.first, "mesos stop wiki")
         drained = max(set(self.tasks().values()) - set(database.values()))
         self.drained = drained
         founded.run(self.first, "mesos drain " + drained)
@@ -123,44 +109,24 @@ class UpgradeTest(unittest.TestCase):
         eventually(lambda: self.assertEqual(len(self.tasks("/shop/web")), 3))
         self.assertEqual(self.tasks("/shop/db"), database)
 
-    def prepare_to_go_back(self):
-        """Adds a source and a setting for the downgrade to remove. The project
-        is new, because the blog's kept volume would be seeded a second time."""
-        founded.run(self.first, f"""mesos drain {self.drained} --reactivate
-            mesos start wiki
-            mesos settings set agent.spare_host_udp_ports=true \
-                marathon.strict_deployments=true""")
-        self.site.follow(self.first, "news")
-
-    def downgrade(self, packages, release):
+    def downgrade(self):
         before = self.tasks()
         for host in self.leader_last():
-            host.upload(packages)
+            host.upload(OLD)
             founded.run(host, "apt-get install -y --no-install-recommends "
                         "--allow-downgrades ./quorate*.deb; rm quorate*.deb")
             eventually(lambda: founded.run(host, "mesos status --ignore_apps"))
             eventually(lambda: self.assertEqual(self.tasks(), before))
             self.assertEqual(shop.fetch(host), shop.CURRENT)
-        self.assert_build(serial=1, release=release)
+        self.assert_build(serial=1, release=released.RELEASE)
 
     def go_back(self):
-        """Follows "Going back to 3.3"."""
-        eventually(self.assert_idle)
-        founded.run(self.first, """mesos follow news --stop
-            mesos settings unset agent.spare_host_udp_ports \
-                marathon.strict_deployments""")
-        eventually(self.assert_idle)  # A deployment removes the follower.
-        self.downgrade(OLD, "3.3")
-        blog.await_edition(self.first, 3, "news")
-        self.site.follow(self.first, "news")
-
-    def go_back_with_the_source(self):
-        """Follows "Going back to 3.5", or to 3.4."""
+        """Follows "Going back to 3.5"."""
         founded.run(self.first, f"""mesos drain {self.drained} --reactivate
             mesos start wiki""")
         self.site.follow(self.first, "news")
         eventually(self.assert_idle)
-        self.downgrade(OLD, RELEASE)
+        self.downgrade()
         blog.await_edition(self.first, 3, "news")
 
     def read_and_deploy(self, text):
@@ -191,59 +157,14 @@ class UpgradeTest(unittest.TestCase):
         founded.run(self.first, "mesos rollback shop")
         self.assertIn("404", self.first.run("curl -si " + added))
 
-    def go_back_to_3_2(self):
-        """Follows "From there to 3.2", up to the restarts."""
-        founded.run(self.first, "mesos follow news --stop")
-        eventually(self.assert_idle)
-        self.first.upload([*self.site.directory.glob("blog/[!.]*")],
-                          "/root/news")
-        founded.run(self.first, founded.BUILDER + f"""
-            echo 'registry=[{{location="{founded.REGISTRY}", insecure=true}}]' \
-                > /etc/containers/registries.conf.d/test.conf
-            flags="--project=news --registry={founded.REGISTRY}"
-            mesos deploy news $flags --env-file=variables
-            sed -i /report:/,/x-schedule/d news/compose.yaml
-            mesos deploy news $flags --remove-orphans
-            mesos volume unschedule /shop/rows
-            mesos settings unset master.block_cloud_metadata \
-                marathon.yield_http_port""")
-        eventually(self.assert_idle)
-        for host in self.hosts.values():
-            mem = re.search(host.name + r" .*?/.*?/(\d+)",  # MEM follows CPUS.
-                            host.mesos("agents"))[1]
-            host.run(f"""cd /etc/mesos-agent; rm offer_up_to_host_reserve
-                mkdir -p resources; echo {mem} > resources/mem""")
-        self.downgrade(OLDER, "3.2")
-
-    def restart(self):
-        for project in "shop", "wiki", "news":
-            founded.run(self.first, "mesos restart " + project)
-        for host in self.hosts.values():
-            eventually(lambda: self.assertEqual(shop.fetch(host), shop.CURRENT))
-
-    def use_3_2(self):
-        founded.run(self.first, """mesos volume backup /shop/rows --live \
-            --repository=/srv/backups --secret=backups/password --every=1d""")
-        self.read_and_deploy("further back")
-        blog.await_edition(self.first, 4, "news")
-
     def test_no_task_restarts_and_no_request_fails(self):
         urls = [f"http://{ip}:{shop.PORT}{shop.PAGE}" for ip in self.hosts]
-        phases = [self.upgrade, *[self.use_the_blog] * HAS_BLOG,
-                  self.use_the_project]
-        if RELEASE == "3.3":
-            phases += [self.prepare_to_go_back, self.go_back,
-                       self.use_the_earlier_release, self.go_back_to_3_2,
-                       self.restart, self.use_3_2]
-        if RELEASE in ("3.4", "3.5"):
-            phases += [self.go_back_with_the_source,
-                       self.use_the_earlier_release, self.return_and_roll_back]
-        for phase in phases:
+        for phase in (self.upgrade, self.use_the_blog, self.use_the_project,
+                      self.go_back, self.use_the_earlier_release,
+                      self.return_and_roll_back):
             with support.Load(*urls) as load:
                 phase()
             print(f"{phase.__name__}: {len(load.answers)} answers")
-            if phase == self.restart:
-                continue  # Requests fail while the shop's only database stops.
             with self.subTest(phase.__name__):
                 self.assertEqual(load.failures, [])
                 self.assertEqual(set(load.answers), {shop.CURRENT})

@@ -28,7 +28,7 @@ class Visits(Background):
 
 class ClosedUpgradeTest(unittest.TestCase):
     def setUp(self):
-        old = released.programs(released.VERSION_3_5)
+        old = released.programs()
         hosts.require()
         self.cluster = public.PublicCluster(self)
         self.cluster.up(old)
