@@ -25,7 +25,7 @@ class PublicCluster {
         network_(world, {}),
         zookeeper_(world, network_, "zookeeper", "10.0.1.1"),
         ensemble_(world, {&zookeeper_}),
-        stranger_(world, network_, "192.0.2.9"),
+        untrusted_(world, network_, "192.0.2.9"),
         operator_(world, network_, "10.0.9.9") {
     const std::vector<io::Endpoint> addresses = {
         {"203.0.113.1", 5050}, {"203.0.113.2", 5050}, {"203.0.113.3", 5050}};
@@ -57,7 +57,7 @@ class PublicCluster {
 
   sim::Network& network() { return network_; }
   sim::AgentNode& agent() { return *agent_; }
-  sim::Visitor& stranger() { return stranger_; }
+  sim::Visitor& untrusted() { return untrusted_; }
   sim::Visitor& insider() { return operator_; }
   const auto& masters() { return masters_; }
 
@@ -125,20 +125,20 @@ class PublicCluster {
   election::MasterLocation location_;
   std::vector<std::unique_ptr<sim::MasterNode>> masters_;
   std::optional<sim::AgentNode> agent_;
-  sim::Visitor stranger_;
+  sim::Visitor untrusted_;
   sim::Visitor operator_;
 };
 
-// Every master and the agent refuse a stranger, and name the flag. So does the
-// leader when the stranger poses as the agent or as a replica.
-SCENARIO(Perimeter, AStrangerIsRefusedEverywhere) {
+// Every master and the agent refuse an untrusted address, and name the flag. So
+// does the leader when that address poses as the agent or as a replica.
+SCENARIO(Perimeter, AnUntrustedAddressIsRefusedEverywhere) {
   PublicCluster c(world, {"198.51.100.0/24"});
   EXPECT_SOON(c.IsRegistered(), 2min);
   world.RunFor(10s);  // The standbys learn of the leader.
   std::vector<io::Endpoint> servers = {c.agent().address()};
   for (const auto& master : c.masters()) servers.push_back(master->address());
   for (const io::Endpoint& server : servers) {
-    const http::Response answer = c.Get(c.stranger(), server);
+    const http::Response answer = c.Get(c.untrusted(), server);
     EXPECT_NOW(answer.status == 403);
     EXPECT_NOW(absl::StrContains(answer.body, "--trusted_networks=192.0.2.9"));
     EXPECT_NOW(c.Get(c.insider(), server).status == 200);
@@ -147,10 +147,10 @@ SCENARIO(Perimeter, AStrangerIsRefusedEverywhere) {
     wire::Handshake mine;
     mine.purpose = purpose;
     mine.address = c.agent().address();
-    EXPECT_NOW(absl::StrContains(c.Dial(c.stranger(), mine).message(),
+    EXPECT_NOW(absl::StrContains(c.Dial(c.untrusted(), mine).message(),
                                  "--trusted_networks=192.0.2.9"));
   }
-  EXPECT_NOW(c.Get(c.stranger(), c.AwaitLeader().address()).status == 403);
+  EXPECT_NOW(c.Get(c.untrusted(), c.AwaitLeader().address()).status == 403);
 }
 
 // The masters find each other without the flag. A new agent is refused, which
@@ -173,7 +173,7 @@ SCENARIO(Perimeter, ANewAgentWaitsForTheFlag) {
 SCENARIO(Perimeter, ARegisteredAgentStaysWhenTheClusterCloses) {
   PublicCluster c(world, {"0.0.0.0/0"});
   EXPECT_SOON(c.IsRegistered(), 2min);
-  EXPECT_NOW(c.Get(c.stranger(), c.agent().address()).status == 200);
+  EXPECT_NOW(c.Get(c.untrusted(), c.agent().address()).status == 200);
   const std::string id = c.agent().id();
   const auto is_listed = [&] {
     return absl::StrContains(
@@ -184,7 +184,7 @@ SCENARIO(Perimeter, ARegisteredAgentStaysWhenTheClusterCloses) {
   c.Trust({});
   EXPECT_SOON(c.IsRegistered(), 3min);
   world.RunFor(15s);
-  EXPECT_NOW(c.Get(c.stranger(), c.agent().address()).status == 403);
+  EXPECT_NOW(c.Get(c.untrusted(), c.agent().address()).status == 403);
   EXPECT_NOW(is_listed());
 
   c.agent().Kill();
@@ -196,17 +196,17 @@ SCENARIO(Perimeter, ARegisteredAgentStaysWhenTheClusterCloses) {
 }
 
 // A master that has just started has not read its registry, and so cannot tell
-// a stranger from a host of the cluster. It asks both to try again.
+// an untrusted address from a host of the cluster. It asks both to try again.
 SCENARIO(Perimeter, AMasterWithoutALeaderForbidsNobodyForGood) {
   PublicCluster c(world, {});
   sim::MasterNode& master = c.AwaitLeader();
   for (const auto& each : c.masters()) each->PowerOff();
   master.Restart();
   world.RunFor(10s);
-  EXPECT_NOW(c.Get(c.stranger(), master.address()).status == 503);
+  EXPECT_NOW(c.Get(c.untrusted(), master.address()).status == 503);
 
   for (const auto& each : c.masters()) each->Restart();
-  EXPECT_NOW(c.Get(c.stranger(), c.AwaitLeader().address()).status == 403);
+  EXPECT_NOW(c.Get(c.untrusted(), c.AwaitLeader().address()).status == 403);
 }
 
 // An agent admits what the masters trust. Without masters it keeps their last
@@ -220,7 +220,7 @@ SCENARIO(Perimeter, AnAgentFollowsTheMastersFlag) {
   for (const auto& master : c.masters()) master->PowerOff();
   world.RunFor(1min);
   EXPECT_NOW(c.Get(trusted, c.agent().address()).status == 200);
-  EXPECT_NOW(c.Get(c.stranger(), c.agent().address()).status == 403);
+  EXPECT_NOW(c.Get(c.untrusted(), c.agent().address()).status == 403);
 
   c.agent().Kill();
   c.agent().Restart();
@@ -243,7 +243,7 @@ SCENARIO(Perimeter, AnAgentThatIsDeniedTheListUsesItsOwnFlag) {
             .trusted_networks = {"198.51.100.0/24"}});
   EXPECT_SOON(c.IsRegistered(), 2min);
   world.RunFor(15s);
-  const http::Response answer = c.Get(c.stranger(), c.agent().address());
+  const http::Response answer = c.Get(c.untrusted(), c.agent().address());
   EXPECT_NOW(answer.status == 403);
   EXPECT_NOW(absl::StrContains(answer.body, "this program"));
 
@@ -265,7 +265,7 @@ SCENARIO(Perimeter, AnAgentThatIsDeniedTheListUsesItsOwnFlag) {
   c.agent().Kill();
   c.agent().Restart();
   world.RunFor(10s);
-  EXPECT_NOW(c.Get(c.stranger(), c.agent().address()).status == 200);
+  EXPECT_NOW(c.Get(c.untrusted(), c.agent().address()).status == 200);
 }
 
 }  // namespace

@@ -10,7 +10,7 @@
 namespace quorate::sim {
 namespace {
 
-constexpr char kStrangerIp[] = "203.0.113.9";
+constexpr char kUntrustedIp[] = "203.0.113.9";
 constexpr char kTrustedIp[] = "198.51.100.7";
 constexpr uint64_t kVisitsPer1000Seconds = 1000;
 
@@ -86,7 +86,7 @@ void Visitor::Dial(const io::Endpoint& server, const wire::Handshake& mine,
 Outsiders::Outsiders(World& world, Cluster& cluster)
     : world_(world),
       cluster_(cluster),
-      stranger_(world, cluster.network(), kStrangerIp),
+      untrusted_(world, cluster.network(), kUntrustedIp),
       trusted_(world, cluster.network(), kTrustedIp) {
   const auto config = std::make_shared<const auth::Config>(
       auth::Config{.trusted_networks = {kTrustedIp}});
@@ -103,9 +103,10 @@ void Outsiders::Visit(io::Random& random) {
       cluster_.masters()[random.Below(cluster_.masters().size())];
   AgentNode* agent = cluster_.agents()[random.Below(cluster_.agents().size())];
   for (const io::Endpoint& server : {master->address(), agent->address()}) {
-    stranger_.Get(server, "/version", [this, server](const auto& answer) {
+    untrusted_.Get(server, "/version", [this, server](const auto& answer) {
       if (answer.status != 200) return;
-      world_.Fail(absl::StrCat(server.ToString(), " serves a stranger"));
+      world_.Fail(
+          absl::StrCat(server.ToString(), " serves an untrusted address"));
     });
   }
   // It claims the address of an agent, as anybody can.
@@ -116,9 +117,10 @@ void Outsiders::Visit(io::Random& random) {
   // Another program may take the master's address, and accept the link.
   const size_t processes = master->processes().size();
   if (master->running() && !IsSquatted(*master)) {
-    stranger_.Dial(master->address(), mine, [=, this](const auto& status) {
+    untrusted_.Dial(master->address(), mine, [=, this](const auto& status) {
       if (!status.ok() || master->processes().size() != processes) return;
-      world_.Fail(absl::StrCat(master->name(), " links with a stranger"));
+      world_.Fail(
+          absl::StrCat(master->name(), " links with an untrusted address"));
     });
   }
   if (master->process() == without_flag_.at(master->name())) return;

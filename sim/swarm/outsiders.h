@@ -39,8 +39,8 @@ class Visitor {
   std::map<uint64_t, std::unique_ptr<Attempt>> attempts_;
 };
 
-// Fails the run if a master or an agent serves a stranger under any fault, or
-// if a master that has --trusted_networks refuses the address in it.
+// Fails the run if a master or an agent serves an untrusted address under any
+// fault, or if a master that has --trusted_networks refuses the address in it.
 class Outsiders {
  public:
   // The masters get the flag at their next start. Both arguments outlive this.
@@ -54,7 +54,7 @@ class Outsiders {
 
   World& world_;
   Cluster& cluster_;
-  Visitor stranger_;
+  Visitor untrusted_;
   Visitor trusted_;
   std::map<std::string, const Process*> without_flag_;  // By the master's name.
   const std::shared_ptr<bool> working_ = std::make_shared<bool>(true);
