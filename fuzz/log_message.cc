@@ -113,18 +113,16 @@ void FeedProposer(const LogMessage& message) {
 void FeedRivalry(const LogMessage& message) {
   const log::Claim theirs = log::ClaimOf(message);
   for (const uint32_t members : {1, 3}) {
-    log::Claim mine{
-        .incarnation = 2, .boot_nonce = 7, .standing = log::Standing()};
-    mine.standing->set_members(members);
-    mine.standing->set_alone(members == 1);
-    mine.standing->set_length(10);
-    mine.standing->set_leads(true);
-    mine.standing->set_has_leader(true);
+    log::Claim mine{.incarnation = 2, .boot_nonce = 7};
+    mine.standing.set_members(members);
+    mine.standing.set_alone(members == 1);
+    mine.standing.set_length(10);
+    mine.standing.set_leads(true);
+    mine.standing.set_has_leader(true);
     for (const auto relation : {log::Relation::kCopy, log::Relation::kFork}) {
       if (log::Judge(relation, mine, theirs) != log::Ruling::kGiveWay) continue;
       // No replica is alone among several.
-      if (theirs.standing->alone() != (theirs.standing->members() == 1))
-        continue;
+      if (theirs.standing.alone() != (theirs.standing.members() == 1)) continue;
       CHECK(log::Judge(relation, theirs, mine) != log::Ruling::kGiveWay);
     }
   }

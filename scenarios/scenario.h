@@ -83,11 +83,8 @@ struct Outcome {
 };
 
 struct RunOptions {
-  union {
-    // Must outlive the run; may be null.
-    sim::WorldObserver* observer = nullptr;
-    sim::WorldObserver* spectator [[deprecated]];
-  };
+  // Must outlive the run; may be null.
+  sim::WorldObserver* observer = nullptr;
   // Replaces the plan that the seed draws, unless it is null.
   const sim::Plan* plan = nullptr;
   // Called before the run begins.

@@ -346,8 +346,8 @@ const char* NameOf(FaultClass fault_class) {
 }
 
 std::optional<FaultClass> ParseFaultClass(absl::string_view name) {
-  if (name == "minor" || name == "hiccup") return FaultClass::kMinor;
-  if (name == "major" || name == "blow") return FaultClass::kMajor;
+  if (name == "minor") return FaultClass::kMinor;
+  if (name == "major") return FaultClass::kMajor;
   return std::nullopt;
 }
 

@@ -34,8 +34,6 @@ namespace quorate::scenarios {
 enum class FaultClass {
   kMinor,
   kMajor,
-  kHiccup [[deprecated]] = kMinor,
-  kBlow [[deprecated]] = kMajor,
 };
 
 struct ExtraFault {
@@ -47,8 +45,7 @@ struct ExtraFault {
 };
 
 // Parses STEP:KIND:TARGET, as printed in replay commands, or STEP:minor or
-// STEP:major for a random fault. STEP:hiccup and STEP:blow are deprecated
-// spellings of the last two.
+// STEP:major for a random fault.
 absl::StatusOr<ExtraFault> ParseExtraFault(absl::string_view text);
 std::string ToString(const ExtraFault& fault);
 

@@ -210,11 +210,9 @@ TEST(ExtraFault, MalformedFaultsAreRejected) {
   }
 }
 
-TEST(ExtraFault, FormerClassNamesAreAccepted) {
+TEST(ExtraFault, ClassNamesAreAccepted) {
   EXPECT_EQ(Parsed("3:minor").fault_class, FaultClass::kMinor);
   EXPECT_EQ(Parsed("3:major").fault_class, FaultClass::kMajor);
-  EXPECT_EQ(ToString(Parsed("3:hiccup")), "3:minor");
-  EXPECT_EQ(ToString(Parsed("3:blow")), "3:major");
 }
 
 // Draws two faults, and fails when it has them.

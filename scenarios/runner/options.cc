@@ -1,10 +1,7 @@
 #include "scenarios/runner/options.h"
 
-#include <algorithm>
-
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
-#include "scenarios/runner/former_names.h"
 #include "scenarios/scenario.h"
 
 namespace quorate::scenarios {
@@ -39,15 +36,6 @@ flags::Program SimProgram() {
 }
 
 namespace {
-
-// True if the scenario's current name or a former one starts with `prefix`.
-bool AnyNameStartsWith(const std::string& name, absl::string_view prefix) {
-  return absl::StartsWith(name, prefix) ||
-         std::ranges::any_of(FormerNames(), [&](const FormerName& alias) {
-           return alias.current == name &&
-                  absl::StartsWith(alias.former, prefix);
-         });
-}
 
 void AddFilesFlags(Options& options, flags::FlagSet& flags) {
   flags
@@ -156,7 +144,7 @@ bool Chosen(const std::string& name, const std::string& wanted) {
   if (wanted == "all") return true;
   for (absl::string_view one : absl::StrSplit(wanted, ',')) {
     const Scenario* named = FindScenario(one);
-    if (named != nullptr ? name == named->name : AnyNameStartsWith(name, one)) {
+    if (named != nullptr ? name == named->name : absl::StartsWith(name, one)) {
       return true;
     }
   }

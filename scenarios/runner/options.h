@@ -58,8 +58,7 @@ void AddFlags(Options& options, flags::FlagSet& flags);
 
 // True if `wanted` selects the scenario `name`. `wanted` is "all" or a list
 // such as "Log.,Swarm.Cluster". An item that is the full name of a scenario
-// selects only that one; any other item is a prefix. Former names count as
-// names.
+// selects only that one; any other item is a prefix.
 bool Chosen(const std::string& name, const std::string& wanted);
 
 }  // namespace quorate::scenarios

@@ -13,7 +13,7 @@ RUNFILES = pathlib.Path.cwd()
 MUTATIONS = RUNFILES / "scenarios" / "mutations"
 SCENARIOS = RUNFILES / "scenarios" / "scenarios"
 # Only a restart shows it, so that the page has crashes.
-BUG = "--plant=a ballot is used again after a restart"
+BUG = "--mutation=a ballot is used again after a restart"
 STORY = "RandomFaults.ThreeReplicas"
 
 

@@ -56,7 +56,7 @@ class RunnerTest(unittest.TestCase):
                          0)
         # No such step, nobody of that name, no program that could be killed.
         for fault in ("99:sleep:node1", "1:sleep:nobody", "1:sleep:no body",
-                      "1:kill:node1", "99:blow"):
+                      "1:kill:node1", "99:major"):
             with self.subTest(fault=fault):
                 self.assert_failure(
                     run(*story, "--extra_fault=" + fault), 4,

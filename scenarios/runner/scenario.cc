@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
-#include "scenarios/runner/former_names.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -12,13 +11,6 @@ namespace {
 std::vector<Scenario>& Registry() {
   static auto& scenarios = *new std::vector<Scenario>;
   return scenarios;
-}
-
-const Scenario* FindByCurrentName(absl::string_view name) {
-  for (const Scenario& scenario : Registry()) {
-    if (scenario.name == name) return &scenario;
-  }
-  return nullptr;
 }
 
 const sim::World* running_world = nullptr;
@@ -41,9 +33,8 @@ Registration::Registration(Scenario scenario) {
 const std::vector<Scenario>& All() { return Registry(); }
 
 const Scenario* FindScenario(absl::string_view name) {
-  if (const Scenario* scenario = FindByCurrentName(name)) return scenario;
-  for (const FormerName& alias : FormerNames()) {
-    if (alias.former == name) return FindByCurrentName(alias.current);
+  for (const Scenario& scenario : Registry()) {
+    if (scenario.name == name) return &scenario;
   }
   return nullptr;
 }

@@ -28,15 +28,11 @@ class Totals {
     uint64_t trace_hash = 0;  // The XOR of the hashes of all runs.
     double simulated_seconds = 0;
   };
-  using Story [[deprecated]] = ScenarioTotals;
 
   void Add(const Result& result);
 
   const std::map<size_t, ScenarioTotals>& by_scenario() const {
     return by_scenario_;
-  }
-  [[deprecated]] const std::map<size_t, ScenarioTotals>& stories() const {
-    return by_scenario();
   }
   const std::vector<Result>& failures() const { return failures_; }
   // Returns the failure with the lowest scenario, seed and step, which does not
@@ -48,9 +44,6 @@ class Totals {
   std::string Line(double real_seconds) const;
   // Returns the totals of one scenario as a table row.
   std::string ScenarioLine(size_t scenario) const;
-  [[deprecated]] std::string StoryLine(size_t scenario) const {
-    return ScenarioLine(scenario);
-  }
   // Returns "12 passed, 0 failed", counting scenarios.
   std::string Verdict() const;
   // Tables of the checks' exemptions and of the tolerated failures, by reason.

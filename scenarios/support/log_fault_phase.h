@@ -30,13 +30,9 @@ struct LogFaultPlan {
   bool members = false;
   bool large = false;  // Entries of up to 40 KiB.
 };
-using LogWeather [[deprecated]] = LogFaultPlan;
 
 // Draws the kinds of faults. The scenario sets `truncation` and `members`.
 LogFaultPlan DrawFaultPlan(io::Random& random);
-[[deprecated]] inline LogFaultPlan DrawWeather(io::Random& random) {
-  return DrawFaultPlan(random);
-}
 sim::NetworkOptions DrawNetwork(io::Random& random);
 
 class LogFaultPhase {
@@ -49,7 +45,6 @@ class LogFaultPhase {
 
   // Runs `steps` steps, or fewer if the scenario fails.
   void Run(int steps);
-  [[deprecated]] void Blow(int steps) { Run(steps); }
 
  private:
   int Any() { return static_cast<int>(random_->Below(log_.size())); }
@@ -61,7 +56,6 @@ class LogFaultPhase {
   const LogFaultPlan plan_;
   std::unique_ptr<io::Random> random_;
 };
-using LogStorm [[deprecated]] = LogFaultPhase;
 
 }  // namespace quorate::scenarios
 

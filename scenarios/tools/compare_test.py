@@ -24,7 +24,7 @@ class CompareTest(unittest.TestCase):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         self.bad = pathlib.Path(folder) / "bad"
         self.bad.write_text(
-            '#!/bin/sh\nexec scenarios/mutations "--plant=%s" "$@"\n' % BUG)
+            '#!/bin/sh\nexec scenarios/mutations "--mutation=%s" "$@"\n' % BUG)
         self.bad.chmod(0o755)
 
     def test_a_build_agrees_with_itself(self):

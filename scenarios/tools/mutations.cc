@@ -18,7 +18,7 @@ std::string FirstLine(const std::string& text) {
 
 constexpr Mutation InStack(Bug bug, const char* name, const char* sees,
                            Mutation::Knobs knobs) {
-  return {bug, name, "Swarm.Stack", sees, /*former_name=*/nullptr, knobs};
+  return {bug, name, "Swarm.Stack", sees, knobs};
 }
 
 // kIteratorStatusIgnored needs one damaged sector of many: the sweep of
@@ -50,8 +50,7 @@ const Mutation kMutations[] = {
      "a reinstalled host's former replica stays a member", "Swarm.HostLogs",
      "have the wrong members"},
     {Bug::kEpochIgnored, "an agent accepts an older epoch",
-     "SplitBrain.AnAgentRejectsAStaleEpoch", "accepts a master of epoch",
-     /*former_name=*/"an agent obeys an older epoch"},
+     "SplitBrain.AnAgentRejectsAStaleEpoch", "accepts a master of epoch"},
     {Bug::kReadWithoutQuorum, "a read is answered without asking a quorum",
      "Members.ReadsAreLinearizable", "answered a read without"},
     {Bug::kLearnedWithoutHash, "what is accepted is learned without its hash",
@@ -62,8 +61,8 @@ const Mutation kMutations[] = {
     {Bug::kHandshakeSkipped, "votes are given before the start handshake",
      "Damage.ARestoredBackupLosesNoChosenEntry", "proposed another entry"},
     {Bug::kNotReadyCounts, "a rejection counts as a vote",
-     "RandomFaults.CompetingCandidates", "learned what no quorum has voted for",
-     /*former_name=*/"a refusal counts as a vote"},
+     "RandomFaults.CompetingCandidates",
+     "learned what no quorum has voted for"},
     {Bug::kTruncatedIsNone, "a truncated position counts as empty",
      "RandomFaults.CompetingCandidates", "proposed another entry"},
     {Bug::kNoPromiseAfterConfig,
@@ -102,11 +101,9 @@ const Mutation kMutations[] = {
     {Bug::kStartAwaitsAll, "a start waits for all members, not for a majority",
      "RandomFaults.WithDataLoss", "the log must go on"},
     {Bug::kHaltUnexplained, "no replica reports what the log waits for",
-     "RandomFaults.WithDataLoss", "and no member says",
-     /*former_name=*/"nobody says what the log waits for"},
+     "RandomFaults.WithDataLoss", "and no member says"},
     {Bug::kOneCopyNotified, "only one of two clones is notified",
-     "Members.AClonedDiskIsQuarantined", "Quarantined",
-     /*former_name=*/"one of two copies hears that it is one"},
+     "Members.AClonedDiskIsQuarantined", "Quarantined"},
     {Bug::kQuarantinedGetsNewIncarnation,
      "a quarantined copy counts its starts",
      "Members.AQuarantinedCopyThatRestartsCostsNoVote", "(moved).state"},
@@ -114,8 +111,7 @@ const Mutation kMutations[] = {
      "Members.StoppingACopyOfTheLeaderStartsNoElection",
      "although it and a majority were healthy"},
     {Bug::kOnlyLeaderAsked, "a follower fetches only from its leader",
-     "FullDisk.OfTheLeaderDoesNotBlockCatchUp", "learned_upto >= end",
-     /*former_name=*/"a follower asks nobody but its leader"},
+     "FullDisk.OfTheLeaderDoesNotBlockCatchUp", "learned_upto >= end"},
     {Bug::kEpochCounted, "each master counts its epochs itself",
      "Failover.ATaskSurvivesTheDeathOfTheLeadingMaster", " both act in epoch "},
     {Bug::kEpochAhead, "a master commands in the epoch after its own",
@@ -125,13 +121,11 @@ const Mutation kMutations[] = {
      "Registry.ConcurrentChangesAreAnsweredInLogOrder", "; in order it is"},
     {Bug::kUpdateBeforeDurable, "an update is sent before it is durable",
      "AgentRecovery.AnAgentDiesWhileItLaunchesATask",
-     "has not made durable before sending it",
-     /*former_name=*/"an update is told before it is durable"},
+     "has not made durable before sending it"},
     {Bug::kForwardAcknowledges, "an update that was sent needs no answer",
      "RandomFaults.MisbehavingFrameworksConverge", " updates of "},
     {Bug::kStreamsKept, "streams of updates are kept forever",
-     "Load.ForMinutesGrowsNoQueue", "checkpointed streams; the limit is",
-     /*former_name=*/"streams of updates are kept for ever"},
+     "Load.ForMinutesGrowsNoQueue", "checkpointed streams; the limit is"},
     InStack(NamedBug("room.never_collected"),
             "no room is collected for a large task",
             "starves behind small jobs", {"large-task"}),
@@ -201,8 +195,7 @@ const Mutation kMutations[] = {
      "Tasks.AreUnreachableAndComeBack",
      ", and its registry has it as admitted"},
     {Bug::kLaunchLossUnreported, "a lost launch is not reported",
-     "Tasks.ALaunchIsLostOnItsWay", "no outcome was reported for",
-     /*former_name=*/"a launch that is lost is not told"},
+     "Tasks.ALaunchIsLostOnItsWay", "no outcome was reported for"},
     {Bug::kSlowReaderKept, "a framework that does not read is not cut off",
      "Frameworks.ASlowReaderIsCutOff", "->connected()"},
     {Bug::kSubscribedUncommitted,
@@ -230,8 +223,7 @@ const Mutation kMutations[] = {
     {Bug::kChronosSkipsSilently, "Chronos does not record missed due times",
      "Chronos.OutageIsRecordedAsMissedRuns", "neither a run nor a reason"},
     {Bug::kSharesIgnored, "offers go in turn, regardless of shares",
-     "Sharing.FollowsTheWeights", " has less",
-     /*former_name=*/"offers go in turn, whatever somebody has"},
+     "Sharing.FollowsTheWeights", " has less"},
     {Bug::kLimitExceeded, "a role may have more than its limit",
      "Quota.IsHeldBackForItsRoleAndNotExceeded", "its limit is"},
     {Bug::kHeadroomGranted, "what a role is guaranteed is given to others",
@@ -375,13 +367,11 @@ const Mutation kMutations[] = {
      "only a deployment puts an app on every agent",
      "Swarm.Engine",
      "has one current instance",
-     /*former_name=*/nullptr,
      {"every-agent"}},
     {NamedBug("marathon.index_is_a_count"),
      "a replacement does not inherit its index",
      "Swarm.Engine",
      "index",
-     /*former_name=*/nullptr,
      {"kills"}},
     InStack(NamedBug("history.repeats_not_stored"),
             "a failover forgets the repeats of an event",
@@ -489,17 +479,13 @@ const std::vector<Mutation>& Mutations() {
 
 const Mutation* FindMutation(absl::string_view name) {
   for (const Mutation& mutation : Mutations()) {
-    if (mutation.name == name ||
-        (mutation.former_name != nullptr && mutation.former_name == name)) {
-      return &mutation;
-    }
+    if (mutation.name == name) return &mutation;
   }
   return nullptr;
 }
 
 std::optional<std::string> ParseMutationFlag(absl::string_view argument) {
-  if (absl::ConsumePrefix(&argument, "--mutation=") ||
-      absl::ConsumePrefix(&argument, "--plant=")) {
+  if (absl::ConsumePrefix(&argument, "--mutation=")) {
     return std::string(argument);
   }
   return std::nullopt;

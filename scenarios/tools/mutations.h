@@ -22,15 +22,14 @@ struct Mutation {
   const char* name;
   const char* story;  // The scenario that detects the mutation soonest.
   const char* sees;   // A substring of the expected failure.
-  const char* former_name = nullptr;  // Also accepted by --mutation.
-  Knobs knobs = {};  // The knobs of a swarm that expose the mutation.
+  Knobs knobs = {};   // The knobs of a swarm that expose the mutation.
 };
 
 const std::vector<Mutation>& Mutations();
-// Returns the mutation with this current or former name, or null.
+// Returns the mutation with this name, or null.
 const Mutation* FindMutation(absl::string_view name);
 
-// Returns NAME if `argument` is --mutation=NAME or the deprecated --plant=NAME.
+// Returns NAME if `argument` is --mutation=NAME.
 std::optional<std::string> ParseMutationFlag(absl::string_view argument);
 
 // Whether the plan that `seed` draws enables all of the mutation's knobs.

@@ -15,13 +15,12 @@ _ROOT = pathlib.Path("scenarios")
 _EVERYTHING = ["//scenarios:scenarios"]
 _SCENARIO = re.compile(r"^SCENARIO\(\s*(\w+),\s*(\w+)\)", re.MULTILINE)
 _SWARM = re.compile(r'\bRegistration \w+\(\s*\{(?:\.name = )?"([\w.]+)"')
-_FORMER_NAME = re.compile(r'\{"([\w.]+)",\s*"([\w.]+)"\}')
 # These flags do not select the swarms by default.
 _ANY_SCENARIO = ("--list", "--extra_fault", "--seeds_file")
 
 
 def suites_by_name() -> dict[str, str]:
-    """Returns the package of each scenario, by its current and former names."""
+    """Returns the package of each scenario, by its name."""
     suites = {}
     for source in _ROOT.rglob("*.cc"):
         package = next(folder for folder in source.parents
@@ -31,10 +30,7 @@ def suites_by_name() -> dict[str, str]:
             for name in [*map(".".join, _SCENARIO.findall(text)),
                          *_SWARM.findall(text)]:
                 suites[name] = str(package)
-    renamed = (_ROOT / "runner/former_names.cc").read_text("utf-8")
-    return suites | {former: suites[current]
-                     for former, current in _FORMER_NAME.findall(renamed)
-                     if current in suites}
+    return suites
 
 
 def program(arguments: list[str]) -> list[str]:

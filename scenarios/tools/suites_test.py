@@ -27,10 +27,6 @@ class SuitesTest(unittest.TestCase):
                       ["--scenario", "Swarm.Sto", "--scenario=Swarm.Store"]):
             self.assertEqual(suites.program(flags), ["//scenarios/store:sim"])
 
-    def test_a_former_name_finds_its_suite(self):
-        self.assertEqual(suites.program(["--scenario=Storm.OfThree"]),
-                         ["//scenarios/log:sim"])
-
     def test_several_suites_are_linked_together(self):
         self.assertEqual(
             suites.program(["--scenario=Swarm.Sto"]),

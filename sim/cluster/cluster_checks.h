@@ -79,9 +79,6 @@ class ClusterChecks {
   OneWriter& one_writer() { return one_writer_; }
   UpdateDelivery& update_delivery() { return update_delivery_; }
   ResourceAccounting& resource_accounting() { return resource_accounting_; }
-  [[deprecated]] ResourceAccounting& resource_books() {
-    return resource_accounting();
-  }
   QueueBounds& queue_bounds() { return queue_bounds_; }
   QuotaKept& quota() { return quota_; }
   FairShares& fair_shares() { return fair_shares_; }

@@ -42,7 +42,6 @@ struct FrameworkHostGroupOptions {
   std::function<void(framework_host::FrameworkHostOptions&)> configure =
       nullptr;
 };
-using ShellGroupOptions [[deprecated]] = FrameworkHostGroupOptions;
 
 class FrameworkHostGroup {
  public:
@@ -80,7 +79,6 @@ class FrameworkHostGroup {
   const std::string name_;
   std::vector<FrameworkHostNode*> instances_;
 };
-using ShellGroup [[deprecated]] = FrameworkHostGroup;
 
 }  // namespace quorate::sim
 

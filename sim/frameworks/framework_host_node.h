@@ -53,7 +53,6 @@ class FrameworkHostNode final : public Node {
   framework_host::FrameworkHostOptions options_;
   const framework_host::FrameworkFactory factory_;
 };
-using ShellNode [[deprecated]] = FrameworkHostNode;
 
 }  // namespace quorate::sim
 

@@ -26,10 +26,6 @@ namespace quorate::sim {
 // workload. With `max_agents` 0, faults affect only the framework and its
 // store.
 Plan DrawFrameworkHostPlan(io::Random& random, uint64_t max_agents);
-[[deprecated]] inline Plan DrawShellPlan(io::Random& random,
-                                         uint64_t max_agents) {
-  return DrawFrameworkHostPlan(random, max_agents);
-}
 
 class FrameworkHostSwarm {
  public:
@@ -66,7 +62,6 @@ class FrameworkHostSwarm {
   FaultInjector faults_;
   const std::shared_ptr<bool> working_ = std::make_shared<bool>(true);
 };
-using ShellSwarm [[deprecated]] = FrameworkHostSwarm;
 
 }  // namespace quorate::sim
 

@@ -64,7 +64,6 @@ class Link {
   // Both also end flapping.
   void Cut();
   void ClearFaults();
-  [[deprecated]] void Mend() { ClearFaults(); }
   // Like ClearFaults, without a note. Returns whether the link was cut.
   bool Heal();
   // Cuts and heals the link repeatedly, each time for 50 ms to 10 s.

@@ -83,11 +83,7 @@ class Network {
   void Flap(const std::string& from, const std::string& to);
   // These end cuts and flapping, of one link or of all.
   void ClearFaults(const std::string& from, const std::string& to);
-  [[deprecated]] void Mend(const std::string& from, const std::string& to) {
-    ClearFaults(from, to);
-  }
   void ClearAllFaults();
-  [[deprecated]] void MendAll() { ClearAllFaults(); }
   bool Reaches(const std::string& from, const std::string& to) const;
   // Returns a line for each host whose traffic to others is cut.
   std::string DescribeCuts() const;

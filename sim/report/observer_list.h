@@ -36,7 +36,6 @@ class ObserverList final : public WorldObserver {
  private:
   std::vector<WorldObserver*> observers_;
 };
-using Audience [[deprecated]] = ObserverList;
 
 }  // namespace quorate::sim
 

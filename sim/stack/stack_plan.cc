@@ -65,59 +65,6 @@ constexpr StackKnob kStackKnobs[] = {
     {"agent-stall", Kind::kFault, 12, 8},
 };
 
-constexpr model::FormerScript kFormerScripts[] = {
-    {"abandon-run", "step-abandon-run"},
-    {"accounts",
-     "step-password step-remove-user step-team step-session step-token "
-     "step-registry-login"},
-    {"alerts", "step-vanish step-look"},
-    {"app-modes", "step-migrate step-global step-crash"},
-    {"back-up-volume", "step-back-up step-cancel-transfer step-restore-as"},
-    {"backups",
-     "step-back-up step-schedule step-restore step-restore-as "
-     "step-restore-copy step-restore-lost"},
-    {"bad-deploy", "step-deploy-defect"},
-    {"bad-migration", "step-migrate step-cancel step-roll-back"},
-    {"bad-release", "step-deploy-defect"},
-    {"chores", "step-entry"},
-    {"compose", "step-deploy"},
-    {"crash", "step-crash step-restart"},
-    {"delete-app", "step-delete step-deploy"},
-    {"deploy", "step-deploy"},
-    {"drain", "step-drain"},
-    {"edit-project", "step-deploy step-edit-policy"},
-    {"events", "step-events step-hand-over step-deploy-job"},
-    {"fail-over", "step-fail-over"},
-    {"import-volume", "step-import step-cancel-transfer"},
-    {"intrude", "step-token step-overreach"},
-    {"lose-agent", "step-power-off"},
-    {"lose-server", "step-vanish step-look"},
-    {"move-volume", "step-move step-cancel-transfer"},
-    {"omit-app", "step-deploy"},
-    {"overreach", "step-overreach"},
-    {"planned-change", "step-deploy step-drain step-shut-down"},
-    {"promote", "step-deploy step-promote"},
-    {"rebalance", "step-rebalance"},
-    {"replace-host", "step-replace-host"},
-    {"replace-token", "step-token"},
-    {"replicas",
-     "step-deploy step-move step-replace step-switch-primary steps-primaries"},
-    {"restart-app", "step-restart"},
-    {"restore-cluster", "step-restore-cluster"},
-    {"restore-volume", "step-delete step-deploy"},
-    {"roll-back", "step-deploy step-roll-back-service"},
-    {"run-job", "step-deploy-job step-run-job"},
-    {"scale", "step-scale"},
-    {"secret-versions", "step-set-secret step-delete-secret step-restart"},
-    {"set-secret", "step-set-secret step-restart"},
-    {"sicken", "step-sicken step-crash"},
-    {"status", "step-look"},
-    {"stop-app", "step-scale step-stop"},
-    {"stop-project", "step-stop step-start step-restart"},
-    {"typo", "step-mistype"},
-    {"undo-project", "step-deploy step-roll-back"},
-    {"wrong-host", "step-deploy step-edit-policy"}};
-
 // A longer absence would only cost time.
 constexpr uint64_t kLongestAbsenceSeconds = 720;
 
@@ -175,10 +122,6 @@ void AddGeneralFaults(io::Random& random, Plan& plan) {
 
 }  // namespace
 
-std::span<const model::FormerScript> FormerStackScripts() {
-  return kFormerScripts;
-}
-
 // Each knob has its own stream, so a new one leaves the others as they are.
 Plan DrawStackPlan(uint64_t seed) {
   // Each further master host costs as much as the first.
@@ -219,8 +162,6 @@ Plan DrawStackPlan(uint64_t seed) {
     plan.Add({knob.name, knob.kind, is_on ? value : 0, 0,
               knob.kind == Kind::kOption ? knob.most : 1000});
   }
-  for (const model::FormerScript& script : kFormerScripts)
-    plan.Add({script.knob, Kind::kWork, 0, 0, 1000});
   model::DrawSteps(*random->Split("steps"), has_steps, plan);
   // Only Marathon's own apps have the probes that this cut makes fail.
   if (has_steps && plan.at("cut-marathon-agents") * plan.at("http-probes") != 0)

@@ -154,8 +154,6 @@ class StackSwarm {
 }  // namespace
 
 void RunStackSwarm(World& world, const Plan& plan) {
-  if (Plan steps = plan; model::RaiseSteps(FormerStackScripts(), plan, steps))
-    return model::RunSteps(world, steps);
   const bool has_features =
       std::ranges::any_of(plan.knobs(), [](const Plan::Knob& knob) {
         return knob.kind == Plan::Kind::kWork && knob.value != 0 &&

@@ -12,8 +12,6 @@
 
 namespace quorate::sim::stack {
 
-std::span<const model::FormerScript> FormerStackScripts();
-
 Plan DrawStackPlan(uint64_t seed);
 // A plan with the settings of `mesos init`, and without work or faults.
 Plan CalmStackPlan(uint64_t agents, uint64_t master_hosts = 0);

@@ -87,7 +87,6 @@ class FaultInjector {
   // Adds a kind of fault, which is injected as often as `knob` says.
   void AddKind(const char* knob, std::function<void(io::Random&)> inject);
   bool Injects(const char* knob) const { return plan_.at(knob) != 0; }
-  [[deprecated]] bool Strikes(const char* knob) const { return Injects(knob); }
   // From now on upgrades skip no release, so all victims stay compatible.
   void KeepCompatible() { compatible_ = true; }
 
@@ -124,9 +123,6 @@ class FaultInjector {
   // intermittent. Of the other faults, only those of member disks still affect
   // it.
   void FailPermanently(size_t victim, io::Random& random);
-  [[deprecated]] void Doom(size_t victim, io::Random& random) {
-    FailPermanently(victim, random);
-  }
 
   // For added kinds of faults: whether this victim is spared, and whether any
   // is.
@@ -219,13 +215,9 @@ class FaultInjector {
   // False once the injector is destroyed. Pending events check it.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
-using Weather [[deprecated]] = FaultInjector;
 
 // Draws a duration of 10 ms to 60 s. Short, medium and long are equally likely.
 io::Duration DrawFaultDuration(io::Random& random);
-[[deprecated]] inline io::Duration DrawSpell(io::Random& random) {
-  return DrawFaultDuration(random);
-}
 
 // Runs `event` at random times, `per_1000_s` times in 1,000 s on average, while
 // `*alive` is true. The first run is delayed too.

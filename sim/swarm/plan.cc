@@ -14,32 +14,11 @@
 namespace quorate::sim {
 namespace {
 
-struct KnobAlias {
-  absl::string_view alias;
-  absl::string_view name;
-};
-
-// Further names that command lines, kept seeds and programs may use for knobs.
-constexpr KnobAlias kKnobAliases[] = {
-    {"storm-ms", "fault-phase-ms"},
-    {"ruin", "data-loss"},
-    {"quick-replacement", "init-settings"},
-};
-
-absl::string_view CanonicalName(absl::string_view name) {
-  for (const KnobAlias& entry : kKnobAliases) {
-    if (entry.alias == name) return entry.name;
-  }
-  return name;
-}
-
 template <typename Knobs>
 auto Find(Knobs& knobs, absl::string_view name) {
-  name = CanonicalName(name);
-  return std::find_if(knobs.begin(), knobs.end(),
-                      [name](const Plan::Knob& knob) {
-                        return CanonicalName(knob.name) == name;
-                      });
+  return std::find_if(
+      knobs.begin(), knobs.end(),
+      [name](const Plan::Knob& knob) { return knob.name == name; });
 }
 
 std::string Assignment(const Plan::Knob& knob) {

@@ -9,8 +9,6 @@
 // Each fault has its own random stream, so removing one fault leaves the others
 // unchanged, and a run with a shorter fault phase is identical up to that
 // point. This is what makes shrinking work.
-//
-// Wherever a knob is named, its aliases in plan.cc are accepted too.
 
 #ifndef QUORATE_SIM_SWARM_PLAN_H_
 #define QUORATE_SIM_SWARM_PLAN_H_

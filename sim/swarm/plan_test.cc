@@ -44,25 +44,6 @@ TEST(PlanTest, ReadsSettings) {
   EXPECT_FALSE(ParseSettings("kill=-1").ok());
 }
 
-TEST(PlanTest, AcceptsAliasesAndPrintsCanonicalNames) {
-  Plan plan;
-  plan.Add({"fault-phase-ms", Plan::Kind::kTime, 0, 0, 1000});
-  plan.Add({"data-loss", Plan::Kind::kStrength, 0, 0, 9});
-  const auto settings = ParseSettings("storm-ms=500,ruin=2");
-  ASSERT_TRUE(settings.ok());
-  for (const Setting& setting : *settings) {
-    ASSERT_TRUE(plan.Set(setting.name, setting.value).ok()) << setting.name;
-  }
-  EXPECT_EQ(plan.ToString(), "fault-phase-ms=500 data-loss=2");
-  EXPECT_EQ(plan.at("storm-ms"), 500u);
-}
-
-TEST(PlanTest, FindsAKnobThatWasAddedUnderAnAlias) {
-  Plan plan;
-  plan.Add({"storm-ms", Plan::Kind::kTime, 500, 0, 1000});
-  EXPECT_EQ(plan.at("fault-phase-ms"), 500u);
-}
-
 // A bug that needs kills, three replicas and a fault phase of nine seconds.
 TEST(ShrinkTest, FindsWhatMatters) {
   const auto fails = [](const Plan& plan) {

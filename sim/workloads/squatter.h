@@ -37,7 +37,6 @@ class ForeignClusterPeer final : public Program {
   std::vector<std::unique_ptr<wire::Link>> links_;
   std::unique_ptr<wire::Port> port_;
 };
-using Stranger [[deprecated]] = ForeignClusterPeer;
 
 // Starts a random kind of squatter under its own process name.
 Process& StartSquatter(Host& host, const io::Endpoint& at, io::Random& random);

@@ -72,7 +72,6 @@ class WorldObserver {
                         io::Instant /*sent*/, io::Instant /*arrived*/,
                         uint64_t /*bytes*/) {}
 };
-using Spectator [[deprecated]] = WorldObserver;
 
 // Formats a note as a line of a report.
 std::string ToString(const WorldObserver::Note& note);
@@ -100,7 +99,6 @@ class World {
   Network* network = nullptr;
   // May be null. The observer must outlive its use.
   WorldObserver* observer = nullptr;
-  WorldObserver*& spectator = observer;  // Deprecated: use `observer`.
   // Called whenever the scenario begins to wait, with the number of waits so
   // far. Each wait is one step of the scenario.
   std::function<void(uint64_t step)> on_step;
@@ -158,7 +156,6 @@ class World {
   // Marks the rest of the run as teardown, which is not checked, noted or
   // observed, and in which no faults are counted.
   void EndScenario();
-  [[deprecated]] void EndStory() { EndScenario(); }
 
   // Fails the run because a property was violated. Only the first cause is
   // kept.
@@ -184,17 +181,12 @@ class World {
   // Registers a callback whose text is added to the report of a stuck run. It
   // stays registered for as long as the returned handle exists.
   using DiagnosticsHandle = std::shared_ptr<const std::function<std::string()>>;
-  using Witness [[deprecated]] = DiagnosticsHandle;
   [[nodiscard]] DiagnosticsHandle AddDiagnostics(
       std::function<std::string()> describe) {
     auto handle = std::make_shared<const std::function<std::string()>>(
         std::move(describe));
     diagnostics_.push_back(handle);
     return handle;
-  }
-  [[deprecated, nodiscard]] DiagnosticsHandle CallAsWitness(
-      std::function<std::string()> describe) {
-    return AddDiagnostics(std::move(describe));
   }
   const std::optional<std::string>& failure() const { return failure_; }
   // Meaningful only if the run has failed.

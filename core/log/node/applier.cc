@@ -225,7 +225,7 @@ bool Applier::Alone() const {
 std::optional<uint64_t> Applier::AloneUpto() const {
   const Acceptor& acceptor = replica_.acceptor();
   if (!Alone() || applied_ != acceptor.settled() ||
-      acceptor.blind_below() > applied_ || acceptor.MayChangeMembers()) {
+      acceptor.lost_votes_below() > applied_ || acceptor.MayChangeMembers()) {
     return std::nullopt;
   }
   return std::max(applied_, acceptor.voted_end());

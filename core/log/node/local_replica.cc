@@ -120,13 +120,13 @@ void LocalReplica::SaveIdentity(SuperblockProto identity,
 }
 
 void LocalReplica::SaveLostVotesBound() {
-  const uint64_t blind_below = identity().blind_below();
-  if (blind_below <= acceptor_->settled() ||
-      blind_below <= acceptor_->blind_below()) {
+  const uint64_t lost_votes_below = identity().lost_votes_below();
+  if (lost_votes_below <= acceptor_->settled() ||
+      lost_votes_below <= acceptor_->lost_votes_below()) {
     return;
   }
   SuperblockProto identity = this->identity();
-  identity.set_blind_below(acceptor_->blind_below());
+  identity.set_lost_votes_below(acceptor_->lost_votes_below());
   SaveIdentity(std::move(identity), [] {});
 }
 

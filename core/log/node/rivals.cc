@@ -31,8 +31,7 @@ constexpr io::Duration kHostWaitsFor = std::chrono::seconds(5);
 // lead back to the replica that waits for it.
 bool IsRemembered(Relation relation, const Claim& claim) {
   if (relation != Relation::kOtherCluster) return false;
-  const auto& standing = claim.standing;
-  return !standing || standing->members() > 1 || standing->expects_more();
+  return claim.standing.members() > 1 || claim.standing.expects_more();
 }
 
 }  // namespace
@@ -285,8 +284,8 @@ void Rivals::OnTick() {
 
 // If the host that was forced had led, the others are still electing.
 bool Rivals::HearsEarlierMajority(const Claim& mine, const Rival& rival) const {
-  if (!mine.standing->unused_generation() || mine.status != ACTIVE ||
-      rival.relation != Relation::kOtherGeneration || !rival.claim.standing ||
+  if (!mine.standing.unused_generation() || mine.status != ACTIVE ||
+      rival.relation != Relation::kOtherGeneration ||
       rival.claim.generation > mine.generation ||
       clock_.Now() - first_tick_.value_or(clock_.Now()) >
           kEarlierGenerationElects) {
@@ -296,10 +295,9 @@ bool Rivals::HearsEarlierMajority(const Claim& mine, const Rival& rival) const {
     const Claim& claim = each.second.claim;
     return each.second.relation == Relation::kOtherGeneration &&
            claim.generation == rival.claim.generation &&
-           claim.status == ACTIVE && claim.standing &&
-           !claim.standing->unused_generation();
+           claim.status == ACTIVE && !claim.standing.unused_generation();
   });
-  return heard >= WriteQuorum(rival.claim.standing->members());
+  return heard >= WriteQuorum(rival.claim.standing.members());
 }
 
 void Rivals::Rule() {
@@ -313,8 +311,8 @@ void Rivals::Rule() {
              options_.rivalry == LogOptions::Rivalry::kAsHostDecides};
   // Only a leader of several members is judged, so one that waits remains one.
   if (std::exchange(waits_for_fork_, false)) {
-    mine.standing->set_leads(true);
-    mine.standing->set_has_leader(false);
+    mine.standing.set_leads(true);
+    mine.standing.set_has_leader(false);
   }
   const auto waited_since = std::exchange(waiting_since_, std::nullopt);
   holds_appends_ = false;
@@ -363,12 +361,12 @@ std::string Rivals::Defeat(const std::string& address,
           : absl::StrCat("the log goes on at ", address,
                          " with another history: a directory was copied, or "
                          "restored from a snapshot"),
-      "; ", DescribeOwnChanges(OwnStanding(), *rival.claim.standing));
+      "; ", DescribeOwnChanges(OwnStanding(), rival.claim.standing));
 }
 
 void Rivals::GiveWay(const std::string& address, const Rival& rival) {
   gate_.Quarantine(Defeat(address, rival), /*superseded=*/true, address,
-                   DescribeOwnChanges(*rival.claim.standing, OwnStanding()));
+                   DescribeOwnChanges(rival.claim.standing, OwnStanding()));
 }
 
 Explanation Rivals::ObstacleOf(const std::string& address,
@@ -381,7 +379,7 @@ Explanation Rivals::ObstacleOf(const std::string& address,
                                " is unchanged, and this replica resumes once "
                                "the other is off")};
   }
-  const auto& standing = rival.claim.standing;
+  const Standing& standing = rival.claim.standing;
   return {
       absl::StrCat("does not vote: it is the only member of its log, its flags "
                    "declare more, and the replica at ",
@@ -390,12 +388,11 @@ Explanation Rivals::ObstacleOf(const std::string& address,
           "if this one has only run alone by mistake, stop it, move ",
           options_.directory, " away and start it empty (",
           DescribeOwnChanges(OwnStanding(), {}), "); ",
-          standing && standing->alone()
-              ? absl::StrCat("if that one has (its log has ",
-                             standing->length(), " entries, and this one ",
-                             applier_.applied(), "), do so with ",
-                             standing->directory(), " there (",
-                             DescribeOwnChanges(*standing, {}), "); ")
+          standing.alone()
+              ? absl::StrCat("if that one has (its log has ", standing.length(),
+                             " entries, and this one ", applier_.applied(),
+                             "), do so with ", standing.directory(), " there (",
+                             DescribeOwnChanges(standing, {}), "); ")
               : "",
           "if that is a cluster of its own, correct this one's list of peers "
           "and restart it")};
@@ -418,7 +415,7 @@ std::string Rivals::ForkRemedy(const Standing& rival) const {
 std::map<std::string, LogStatus::Need> Rivals::Needs() const {
   std::map<std::string, LogStatus::Need> needs;
   for (const auto& [address, rival] : rivals_) {
-    if (rival.claim.standing && rival.claim.standing->superseded())
+    if (rival.claim.standing.superseded())
       needs[address] = LogStatus::Need::kOneHistory;
   }
   return needs;
@@ -427,7 +424,7 @@ std::map<std::string, LogStatus::Need> Rivals::Needs() const {
 std::vector<LogStatus::Refusal> Rivals::Report() const {
   std::vector<LogStatus::Refusal> report;
   for (const auto& [address, rival] : rivals_) {
-    const Standing standing = rival.claim.standing.value_or(Standing());
+    const Standing& standing = rival.claim.standing;
     const std::string directory =
         standing.has_directory() ? standing.directory() : "its directory";
     LogStatus::Refusal refusal{address, ""};

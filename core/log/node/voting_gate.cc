@@ -45,8 +45,8 @@ void VotingGate::Activate(bool has_peers) {
   self.boot_nonce = replica_.boot_nonce();
   self.promised = replica_.acceptor().promised();
   self.end = replica_.acceptor().voted_end();
-  self.blind =
-      replica_.acceptor().blind_below() > replica_.acceptor().settled();
+  self.lost_votes =
+      replica_.acceptor().lost_votes_below() > replica_.acceptor().settled();
   self.others = has_peers;
   handshake_.emplace(replica_.me(), self, applier_.members());
   handshake_timer_ = clock_.RunAfter(kHandshakeTime, [this] { OnTimeUp(); });

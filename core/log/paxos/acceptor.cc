@@ -26,8 +26,8 @@ Acceptor::Acceptor(MemberId me, ReplicaState state)
       settled_(std::max(state.base, state.settled)),
       holes_(std::move(state.holes)),
       slots_(std::move(state.slots)),
-      lost_votes_below_(state.blind_below),
-      lost_votes_promise_(state.blind_promised),
+      lost_votes_below_(state.lost_votes_below),
+      lost_votes_promise_(state.lost_votes_promise),
       voted_end_(settled_) {
   for (const auto& [position, slot] : slots_) {
     if (slot.ballot.round > 0) voted_end_ = position + 1;
@@ -190,7 +190,7 @@ void Acceptor::OnPromise(const MemberId& from, const Promise& request,
   reply.set_result(result);
   if (result != OK) return;
   reply.set_end(end());
-  reply.set_blind_below(lost_votes_below_);
+  reply.set_lost_votes_below(lost_votes_below_);
   reply.set_from_position(request.from_position());
   *reply.mutable_slot() = Describe(request.from_position());
 }

@@ -105,7 +105,7 @@ class Acceptor {
   // One past the highest position voted for. A crash cannot lower it.
   uint64_t voted_end() const { return voted_end_; }
   // The disk may have lost votes below this position; see ReplicaState.
-  uint64_t blind_below() const { return lost_votes_below_; }
+  uint64_t lost_votes_below() const { return lost_votes_below_; }
   // Whether a vote that is not learned yet may be for a change of the members.
   bool MayChangeMembers() const;
   uint64_t writes() const { return writes_; }

@@ -65,9 +65,6 @@ class Election {
 
   // Returns whether a leader's heartbeat arrived recently.
   bool HasLiveLeader(io::Instant now) const;
-  [[deprecated]] bool Hears(io::Instant now) const {
-    return HasLiveLeader(now);
-  }
 
   // The time at which OnTick must next run, unless another event comes first.
   io::Instant deadline() const { return deadline_; }

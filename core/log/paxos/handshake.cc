@@ -87,7 +87,7 @@ std::string Handshake::Forgotten(const Self& self, const Ballot& promised,
                         self.promised.round,
                         ": the directory was restored from a backup");
   }
-  if (!self.blind && end > self.end) {
+  if (!self.lost_votes && end > self.end) {
     return absl::StrCat(" has counted a vote of this replica for position ",
                         end - 1, ", its disk has none above ",
                         static_cast<int64_t>(self.end) - 1,

@@ -31,7 +31,7 @@ class Handshake {
     Ballot promised;
     uint64_t end = 0;  // One past the highest position voted for.
     // True if the disk has lost votes, so that `end` may be too low.
-    bool blind = false;
+    bool lost_votes = false;
     // True if replicas may exist that the disk does not list as members yet.
     bool others = false;
   };
@@ -78,15 +78,13 @@ class PeerHistory {
   enum class Verdict {
     kAccept,
     kOlderIncarnation,  // A later incarnation of the sender is known.
-    kOlderLife [[deprecated]] = kOlderIncarnation,
-    kCloned,  // Two processes use the sender's id and incarnation.
+    kCloned,            // Two processes use the sender's id and incarnation.
   };
   // At most kMax replicas are remembered. A member always is, and displaces a
   // non-member if necessary. A non-member is added only while fewer than
   // kMaxNonMembers replicas are remembered.
   static constexpr size_t kMax = 40;
   static constexpr size_t kMaxNonMembers = 20;
-  [[deprecated]] static constexpr size_t kMaxStrangers = kMaxNonMembers;
 
   PeerHistory(MemberId me, std::map<MemberId, Seen> seen);
 
@@ -130,7 +128,6 @@ class PeerHistory {
   std::set<MemberId> cloned_;
   std::set<MemberId> changed_;
 };
-using Acquaintances [[deprecated]] = PeerHistory;
 
 }  // namespace quorate::log
 

@@ -141,7 +141,7 @@ class Starting final : public Actor {
       self.promised = BallotOf(After(words, "promised"));
     }
     if (Has(words, "end")) self.end = Number(After(words, "end"));
-    self.blind = Has(words, "lost-votes");
+    self.lost_votes = Has(words, "lost-votes");
     self.others = Has(words, "others");
     handshake_.emplace(Id(words[0][0]), self, Ids(After(words, "of")));
     voted_ = false;

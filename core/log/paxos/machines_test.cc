@@ -209,8 +209,8 @@ TEST(Acceptor, AVoteForWhatItLearnedElsewhereIsDurable) {
 TEST(Acceptor, AnOlderVoteIsNotTakenForTheLatest) {
   const auto state_of = [](uint64_t round, Slot::State found) {
     ReplicaState state;
-    state.promised = state.blind_promised = {3, "B"};
-    state.blind_below = 10;
+    state.promised = state.lost_votes_promise = {3, "B"};
+    state.lost_votes_below = 10;
     Slot slot;
     slot.state = found;
     slot.ballot = {round, "B"};
@@ -362,7 +362,7 @@ class RaisingLeader {
     *reply.mutable_ballot() = *reply.mutable_promised() = ToProto({round, "A"});
     reply.set_result(result);
     reply.set_end(end);
-    reply.set_blind_below(lost_votes_below);
+    reply.set_lost_votes_below(lost_votes_below);
     proposer.OnPromiseReply(from, reply, &out);
   }
   void Vote(const MemberId& from, Result result) {

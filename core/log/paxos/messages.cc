@@ -78,7 +78,7 @@ bool IsPromiseReply(const PromiseReply& reply) {
   return reply.result() != OK ||
          (reply.has_slot() && IsSlot(reply.slot()) && reply.has_end() &&
           IsPosition(reply.end()) && reply.has_from_position() &&
-          IsPosition(reply.blind_below()));
+          IsPosition(reply.lost_votes_below()));
 }
 
 bool IsSlotReply(const SlotReply& reply) {

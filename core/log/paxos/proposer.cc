@@ -139,7 +139,7 @@ void Proposer::OnRaiseReply(const MemberId& from, const PromiseReply& reply,
                             Output* out) {
   if (FromProto(reply.ballot()) != requested_ballot_ || !Counts(from) ||
       reply.result() != OK || reply.end() > position_ ||
-      reply.blind_below() > position_ ||
+      reply.lost_votes_below() > position_ ||
       !raised_.emplace(from, Promised{reply.end()}).second) {
     return;
   }
@@ -180,7 +180,7 @@ void Proposer::OnPromiseReply(const MemberId& from, const PromiseReply& reply,
       if (member != me_) SendPromise(member, out);
     }
   }
-  if (!promised_.emplace(from, Promised{reply.end(), reply.blind_below()})
+  if (!promised_.emplace(from, Promised{reply.end(), reply.lost_votes_below()})
            .second) {
     return;
   }

@@ -117,7 +117,6 @@ class Proposer {
   // Returns the members whose replies are awaited; none if no request is
   // outstanding.
   std::vector<MemberId> Awaited() const;
-  [[deprecated]] std::vector<MemberId> Unheard() const { return Awaited(); }
   // Members that answered that they do not vote now.
   const std::set<MemberId>& not_ready() const { return not_ready_; }
   // Returns why the position cannot be decided although a quorum has answered,
@@ -128,7 +127,6 @@ class Proposer {
 
   // Overrides the quorum size, for the mutation Bug::kQuorumOfFlag.
   void MutateQuorum(size_t quorum) { mutated_quorum_ = quorum; }
-  [[deprecated]] void PlantQuorum(size_t quorum) { MutateQuorum(quorum); }
 
  private:
   // The state space exploration reads the private state to compare states.

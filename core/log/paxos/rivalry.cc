@@ -13,8 +13,8 @@ bool HasWorkingMajority(const Standing& standing) {
 }
 
 bool IsShorter(const Claim& a, const Claim& b) {
-  return std::tuple(a.standing->length(), a.boot_nonce) <
-         std::tuple(b.standing->length(), b.boot_nonce);
+  return std::tuple(a.standing.length(), a.boot_nonce) <
+         std::tuple(b.standing.length(), b.boot_nonce);
 }
 
 // A copy that has started is longer than its idle original, by the entries of
@@ -24,12 +24,12 @@ bool IsShorter(const Claim& a, const Claim& b) {
 auto RankOfOnlyMember(const Claim& claim, const Claim& other) {
   constexpr uint64_t kEntriesOfElection = 8;
   constexpr uint64_t kEntriesOfMove = 64;
-  const Standing& own = *claim.standing;
+  const Standing& own = claim.standing;
   uint64_t length = own.length();
   if (std::tuple(own.seniority(), !own.moved()) >
-      std::tuple(other.standing->seniority(), !other.standing->moved())) {
-    length += own.moved() == other.standing->moved() ? kEntriesOfElection
-                                                     : kEntriesOfMove;
+      std::tuple(other.standing.seniority(), !other.standing.moved())) {
+    length += own.moved() == other.standing.moved() ? kEntriesOfElection
+                                                    : kEntriesOfMove;
   }
   return std::tuple(length, claim.boot_nonce);
 }
@@ -38,23 +38,23 @@ auto RankOfOnlyMember(const Claim& claim, const Claim& other) {
 // a log that its own flags call incomplete. A replica whose flags name no peers
 // never waits, and so the other one must.
 Ruling JudgeOtherCluster(const Claim& mine, const Claim& rival) {
-  if (!mine.standing->expects_more()) return Ruling::kGoOn;
-  if (!rival.standing || rival.standing->members() > 1) return Ruling::kWait;
-  if (!rival.standing->alone()) return Ruling::kGoOn;  // It is a learner.
-  return rival.standing->expects_more() && IsShorter(rival, mine)
+  if (!mine.standing.expects_more()) return Ruling::kGoOn;
+  if (rival.standing.members() > 1) return Ruling::kWait;
+  if (!rival.standing.alone()) return Ruling::kGoOn;  // It is a learner.
+  return rival.standing.expects_more() && IsShorter(rival, mine)
              ? Ruling::kGoOn
              : Ruling::kWait;
 }
 
-bool RecordsUse(const Claim& claim) { return !claim.standing->usage().empty(); }
+bool RecordsUse(const Claim& claim) { return !claim.standing.usage().empty(); }
 
 // A live copy may have been given its new address as if it had moved. So a move
 // outranks an original that has never stopped only once the copy is used too.
 std::tuple<bool, bool, bool> RankOfUse(const Claim& claim, const Claim& other) {
   if (!RecordsUse(claim) || !RecordsUse(other)) return {};
-  const Use use = UseSinceFork(*claim.standing, *other.standing);
+  const Use use = UseSinceFork(claim.standing, other.standing);
   const bool has_led_throughout =
-      HasLed(claim.boot_nonce, other.standing->usage(0));
+      HasLed(claim.boot_nonce, other.standing.usage(0));
   if (use.changes > 0) return {true, use.moved, has_led_throughout};
   return {false, has_led_throughout, use.moved};
 }
@@ -62,21 +62,21 @@ std::tuple<bool, bool, bool> RankOfUse(const Claim& claim, const Claim& other) {
 // A log that has not answered could reverse RankOfUse, so the host that serves
 // keeps the lead. Only a moved host that is in use is known to outrank it.
 auto RankWithoutAllLogs(const Claim& claim, const Claim& other) {
-  const Standing& own = *claim.standing;
-  const Use use = UseSinceFork(own, *other.standing);
+  const Standing& own = claim.standing;
+  const Use use = UseSinceFork(own, other.standing);
   // A clone that has led during its original's reboot, and that lacks a log,
   // has served nobody.
   const bool is_idle_clone =
       own.moved() && !use.moved && own.survey() == Standing::PARTIAL;
   return std::tuple(use.moved && use.changes > 0,
-                    HasLed(claim.boot_nonce, other.standing->usage(0)),
+                    HasLed(claim.boot_nonce, other.standing.usage(0)),
                     is_idle_clone ? 0 : own.seniority(), use.changes > 0,
                     own.survey() != Standing::PARTIAL);
 }
 
 std::strong_ordering CompareUse(const Claim& mine, const Claim& rival) {
-  const Standing& own = *mine.standing;
-  const Standing& other = *rival.standing;
+  const Standing& own = mine.standing;
+  const Standing& other = rival.standing;
   if (own.alone() && other.alone() && RecordsUse(mine) && RecordsUse(rival) &&
       (own.survey() == Standing::PARTIAL ||
        other.survey() == Standing::PARTIAL)) {
@@ -89,8 +89,8 @@ std::strong_ordering CompareUse(const Claim& mine, const Claim& rival) {
 
 bool IsDeclaredCopy(const Claim& claim, const Claim& other) {
   return RecordsUse(claim) && RecordsUse(other) &&
-         UseSinceFork(*claim.standing, *other.standing).is_copy &&
-         !UseSinceFork(*other.standing, *claim.standing).is_copy;
+         UseSinceFork(claim.standing, other.standing).is_copy &&
+         !UseSinceFork(other.standing, claim.standing).is_copy;
 }
 
 bool IsUsed(const Claim& claim, const Claim& other) {
@@ -104,8 +104,8 @@ bool IsOnlyOneUsed(const Claim& claim, const Claim& other) {
 // Giving way is permanent, so a replica that has lost only waits while a fact
 // that it lacks could still favor it.
 Ruling Concede(const Claim& mine, const Claim& rival) {
-  const Standing& own = *mine.standing;
-  const Standing& other = *rival.standing;
+  const Standing& own = mine.standing;
+  const Standing& other = rival.standing;
   if (!RecordsUse(mine) ||
       (own.alone() && HasWorkingMajority(other) &&
        (!RecordsUse(rival) ||
@@ -124,8 +124,8 @@ Ruling Concede(const Claim& mine, const Claim& rival) {
 }
 
 Ruling JudgeSameLog(Relation relation, const Claim& mine, const Claim& rival) {
-  const Standing& own = *mine.standing;
-  const Standing& other = *rival.standing;
+  const Standing& own = mine.standing;
+  const Standing& other = rival.standing;
   if (own.alone() && other.alone() && RecordsUse(mine) && RecordsUse(rival) &&
       own.host_waits() != other.host_waits())
     return own.host_waits() ? Ruling::kWait : Ruling::kGoOn;
@@ -159,30 +159,26 @@ Ruling JudgeSameLog(Relation relation, const Claim& mine, const Claim& rival) {
 
 Claim ClaimOf(const LogMessage& message) {
   const Hello& hello = message.hello();
-  Claim claim{hello.status(), message.generation(), message.incarnation(),
-              message.boot_nonce(), std::nullopt};
-  if (hello.has_standing()) claim.standing = hello.standing();
-  return claim;
+  return {hello.status(), message.generation(), message.incarnation(),
+          message.boot_nonce(), hello.standing()};
 }
 
 Ruling Judge(Relation relation, const Claim& mine, const Claim& rival) {
   if (mine.status != ACTIVE || rival.status != ACTIVE) return Ruling::kGoOn;
   if (relation == Relation::kOtherCluster)
     return JudgeOtherCluster(mine, rival);
-  if (!rival.standing) return Ruling::kGoOn;
   if (relation != Relation::kOtherGeneration) {
     if (IsDeclaredCopy(rival, mine)) return Ruling::kGoOn;
     const Ruling ruling = JudgeSameLog(relation, mine, rival);
-    // A copy that its use would favor only waits, because an original of
-    // release 3.4 ignores the declaration, and may give way to it.
+    // The original goes on, so a copy that its use would favor must wait.
     return ruling == Ruling::kGoOn && IsDeclaredCopy(mine, rival)
                ? Ruling::kWait
                : ruling;
   }
   // Once a generation has had a leader, agents may refuse the earlier ones.
-  return mine.standing->unused_generation() &&
+  return mine.standing.unused_generation() &&
                  rival.generation < mine.generation &&
-                 rival.standing->has_leader()
+                 rival.standing.has_leader()
              ? Ruling::kWait
              : Ruling::kGoOn;
 }

@@ -16,7 +16,6 @@
 #define QUORATE_CORE_LOG_PAXOS_RIVALRY_H_
 
 #include <cstdint>
-#include <optional>
 
 #include "core/log/paxos/types.h"
 
@@ -31,7 +30,7 @@ struct Claim {
   uint32_t generation = 0;
   uint64_t incarnation = 0;
   uint64_t boot_nonce = 0;
-  std::optional<Standing> standing;  // Absent before release 3.3.
+  Standing standing;
   // Another log of its host decides. A process knows this only of itself.
   bool follows_host = false;
 };
@@ -54,8 +53,8 @@ enum class Ruling {
   kQuarantine,  // Follow the log, but never vote again.
 };
 
-// Returns what the replica that claims `mine` must do. That claim has a
-// standing, and neither replica is replaying.
+// Returns what the replica that claims `mine` must do. Neither replica is
+// replaying.
 Ruling Judge(Relation relation, const Claim& mine, const Claim& rival);
 
 }  // namespace quorate::log

@@ -36,13 +36,13 @@ Claim ClaimWith(const std::string& words, uint64_t process) {
   };
   Claim claim = {.boot_nonce = has("throughout") ? kProcessAtFork : process,
                  .follows_host = has("follows")};
-  Standing& standing = claim.standing.emplace();
+  Standing& standing = claim.standing;
   standing.set_members(has("majority") ? 3 : 1);
   standing.set_alone(!has("majority"));
   standing.set_leads(true);
   standing.set_has_leader(true);
   standing.set_length(has("longer") ? 1000 : 100);
-  if (has("3.3")) return claim;
+  if (has("unmarked")) return claim;
   standing.set_survey(has("partial")  ? Standing::PARTIAL
                       : has("asking") ? Standing::ASKING
                                       : Standing::WHOLE);
@@ -82,9 +82,9 @@ TEST(RivalryTest, TheHistoryThatPeopleUseGoesOn) {
       {"changed", "asking", kHold},
       {"follows", "follows changed waits", kWait},
       {"deployed throughout", "changed partial", kWait},
-      {"3.3 longer", "deployed", kWait},
-      {"3.3 longer", "changed", kWait},
-      {"longer", "3.3"},
+      {"unmarked longer", "deployed", kWait},
+      {"unmarked longer", "changed", kWait},
+      {"longer", "unmarked"},
   };
   for (const auto& each : kCases) {
     SCOPED_TRACE(std::string(each.winner) + " against " + each.loser);
@@ -97,8 +97,8 @@ TEST(RivalryTest, TheHistoryThatPeopleUseGoesOn) {
 
 // Each side may judge by a Hello from before the other's changes and move.
 TEST(RivalryTest, OneSideStopsAndNeverBothForGood) {
-  constexpr const char* kWords[] = {" changed",  " moved", " longer",
-                                    " majority", " 3.3",   " partial"};
+  constexpr const char* kWords[] = {" changed",  " moved",    " longer",
+                                    " majority", " unmarked", " partial"};
   constexpr int kGrowing = 7, kSets = 1 << std::size(kWords);
   const auto claim = [&](int set, uint64_t process) {
     std::string words;
@@ -143,14 +143,14 @@ TEST(UsageTest, AStragglerIsNoForkHoweverManyLeadersItMisses) {
 }
 
 TEST(UsageTest, AShorterHistoryWithAChangeOfItsOwnIsAFork) {
-  const Usage own = ClaimWith("changed", 1).standing->usage(0);
+  const Usage own = ClaimWith("changed", 1).standing.usage(0);
   EXPECT_TRUE(
-      LacksLastMark(ClaimWith("changed", 2).standing->usage(0), 1000, own));
+      LacksLastMark(ClaimWith("changed", 2).standing.usage(0), 1000, own));
 }
 
 TEST(UsageTest, MessagesNameTheChangesThatWouldBeLost) {
-  const Standing used = *ClaimWith("changed", 1).standing;
-  const Standing idle = *ClaimWith("moved", 2).standing;
+  const Standing used = ClaimWith("changed", 1).standing;
+  const Standing idle = ClaimWith("moved", 2).standing;
   EXPECT_EQ(
       DescribeOwnChanges(used, idle),
       "only it has 1 change by a user (PUT /a\\nb at 1970-01-01T00:00:00Z)");

@@ -92,7 +92,7 @@ std::vector<Host> Successors(const Host& host) {
 
 Claim ClaimOf(const Host& host) {
   Claim claim = {.boot_nonce = host.process};
-  Standing& standing = claim.standing.emplace();
+  Standing& standing = claim.standing;
   standing.set_members(1);
   standing.set_alone(true);
   standing.set_leads(true);

@@ -119,10 +119,10 @@ struct ReplicaState {
   // The non-empty positions at and above `settled`.
   std::map<uint64_t, Slot> slots;
   // The disk may have lost votes below this position: a position in [settled,
-  // blind_below) that is not in `slots` may have been accepted.
-  uint64_t blind_below = 0;
+  // lost_votes_below) that is not in `slots` may have been accepted.
+  uint64_t lost_votes_below = 0;
   // The lost votes were cast under this promise or a lower one.
-  Ballot blind_promised;
+  Ballot lost_votes_promise;
   // True if the reserve file is used up and there is no space for a new one.
   bool disk_full = false;
   std::map<MemberId, Seen> seen;

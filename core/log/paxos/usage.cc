@@ -55,7 +55,7 @@ const Mark& LastSharedMark(const Usage& a, const Usage& b) {
   return *shared;
 }
 
-// The count begins anew after a leader of release 3.3 has truncated the log.
+// In a stored log, the count begins anew where release 3.3 has truncated it.
 uint64_t ChangesAfter(const Mark& shared, const Usage& usage) {
   const Mark& last = LastMark(usage);
   if (last.changed_at() <= shared.position()) return 0;

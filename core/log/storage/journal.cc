@@ -103,14 +103,14 @@ absl::Status Journal::Load(const Options& options, Contents* contents) {
                                               io::Disk::Mode::kCreate));
     RETURN_IF_ERROR(ReadSectors(file, options, &scan));
   }
-  std::vector<Frame> chain = FollowChain(scan, options, &contents->blind);
+  std::vector<Frame> chain = FollowChain(scan, options, &contents->lost_votes);
   const uint64_t top = chain.empty() ? 0 : chain.front().number;
-  if (top < options.upto && options.upto > options.blind_through) {
-    contents->blind = true;
+  if (top < options.upto && options.upto > options.lost_frames_through) {
+    contents->lost_votes = true;
   }
-  if (Mutated(Bug::kDamagedIsNone)) contents->blind = false;
+  if (Mutated(Bug::kDamagedIsNone)) contents->lost_votes = false;
   TakeOver(std::move(chain), options, contents);
-  last_ = std::max({top, options.upto, options.blind_through});
+  last_ = std::max({top, options.upto, options.lost_frames_through});
   if (last_ != top) unnoted_.clear();
   next_ = std::max(next_, last_ + 1);
   if (!scan.groups.empty()) {
@@ -224,7 +224,7 @@ std::vector<Journal::Frame> Journal::FollowChain(const Scan& scan,
     if (torn) {
       torn_.push_back({frame->file, frame->begin, frame->end});
     } else if (!(frame && frame->parsed.identified) && !noted &&
-               number > options.blind_through) {
+               number > options.lost_frames_through) {
       LOG(ERROR) << "the journal in " << options.directory
                  << " has lost a write of votes, number " << number;
       *lost_votes = true;

@@ -56,7 +56,7 @@ class Journal {
     uint64_t upto = 0;
     // Votes lost without a trace in frames up to this number are already
     // accounted for.
-    uint64_t blind_through = 0;
+    uint64_t lost_frames_through = 0;
     // For positions below this one, only the identifiers are read.
     uint64_t settled = 0;
     // If set, a read error counts as damage instead of failing.
@@ -70,7 +70,7 @@ class Journal {
     std::map<uint64_t, Slot> slots;
     std::map<MemberId, Seen> seen;
     // True if votes were lost together with their identifiers.
-    bool blind = false;
+    bool lost_votes = false;
   };
 
   // Creates files that are missing; the caller syncs the directory.

@@ -231,7 +231,7 @@ absl::Status DiskStorage::OpenFiles() {
   journal.incarnation = identity.incarnation();
   journal.from = identity.journal_from();
   journal.upto = identity.journal_upto();
-  journal.blind_through = identity.blind_through();
+  journal.lost_frames_through = identity.lost_frames_through();
   journal.settled = identity.settled();
   journal.tolerant = failing_;
   Journal::Contents votes;
@@ -239,7 +239,7 @@ absl::Status DiskStorage::OpenFiles() {
   Records::Contents entries;
   RETURN_IF_ERROR(OpenRecords(&entries));
   RETURN_IF_ERROR(disk_.SyncDirectory(options_.directory));
-  const bool lost_votes = votes.blind;
+  const bool lost_votes = votes.lost_votes;
   Combine(std::move(votes), std::move(entries));
   if (options_.inspect) return absl::OkStatus();
   RETURN_IF_ERROR(Begin(lost_votes));
@@ -333,13 +333,13 @@ absl::Status DiskStorage::Begin(bool lost_votes) {
         "from a backup");
   }
   if (lost_votes) {
-    content.set_blind_below(content.horizon());
-    content.set_blind_through(journal_->upto());
-    *content.mutable_blind_promised() = ToProto(state_.promised);
+    content.set_lost_votes_below(content.horizon());
+    content.set_lost_frames_through(journal_->upto());
+    *content.mutable_lost_votes_promise() = ToProto(state_.promised);
   }
-  if (content.blind_below() > state_.settled) {
-    state_.blind_below = content.blind_below();
-    state_.blind_promised = FromProto(content.blind_promised());
+  if (content.lost_votes_below() > state_.settled) {
+    state_.lost_votes_below = content.lost_votes_below();
+    state_.lost_votes_promise = FromProto(content.lost_votes_promise());
   }
   absl::Status status = journal_->Begin(faulty);
   if (!Outcome(status).ok()) return status;
@@ -377,8 +377,8 @@ absl::Status DiskStorage::SetIdentity(const SuperblockProto& identity) {
     content.set_rival_changes(identity.rival_changes());
   }
   if (identity.initialized()) content.set_initialized(true);
-  content.set_blind_below(
-      std::min(content.blind_below(), identity.blind_below()));
+  content.set_lost_votes_below(
+      std::min(content.lost_votes_below(), identity.lost_votes_below()));
   // No record is stored before there is a cluster, so the records half is idle.
   const bool joins =
       content.cluster_id() != superblock_->content().cluster_id();
@@ -488,7 +488,7 @@ absl::Status DiskStorage::CutOff(uint64_t end) {
   // All existing frames are obsolete now, and so is the loss of any.
   content.set_journal_from(journal_->upto() + 1);
   content.set_journal_upto(journal_->upto());
-  content.set_blind_through(journal_->upto());
+  content.set_lost_frames_through(journal_->upto());
   PutSeen(&content);
   return Update(content);
 }

@@ -209,8 +209,9 @@ class ReplicaTable::Run {
     CHECK(slot != me().disk.slots.end());
     if (without_trace) {
       me().disk.slots.erase(slot);
-      me().disk.blind_below = std::max(me().disk.blind_below, position + 1);
-      me().disk.blind_promised = me().disk.promised;
+      me().disk.lost_votes_below =
+          std::max(me().disk.lost_votes_below, position + 1);
+      me().disk.lost_votes_promise = me().disk.promised;
     } else {
       slot->second.state = Slot::State::kFaulty;
       slot->second.entry.reset();
@@ -477,8 +478,9 @@ uint32_t ReplicaTable::StateOf(std::unique_ptr<Replica> replica) {
   MachineText::Add(replica->acceptor, &text);
   text += "\ndisk ";
   Add(replica->disk.promised, &text);
-  absl::StrAppend(&text, replica->disk.base, ",", replica->disk.blind_below);
-  Add(replica->disk.blind_promised, &text);
+  absl::StrAppend(&text, replica->disk.base, ",",
+                  replica->disk.lost_votes_below);
+  Add(replica->disk.lost_votes_promise, &text);
   Add(replica->disk.slots, &text);
   for (const auto& [position, entry] : replica->known) {
     absl::StrAppend(&text, "\n", position, " ", EntryHash(*entry));

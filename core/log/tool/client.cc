@@ -168,18 +168,13 @@ void Client::OnMessage(absl::string_view payload) {
 void Client::OnAdminReply(const log::AdminReply& reply) {
   const bool elsewhere =
       reply.code() == static_cast<int>(absl::StatusCode::kFailedPrecondition) &&
-      !request_.has_status() &&
-      (reply.has_leader_address() || !reply.message().empty());
+      !request_.has_status() && reply.has_leader_address();
+  // A refusal by the leader itself names no address, and is final.
   if (!elsewhere) return Finish(reply);
   last_problem_ = absl::StrCat(server_.ToString(), ": ", reply.message());
   auto leader = io::ParseEndpoint(reply.leader_address());
   if (leader.ok() && !(*leader == server_)) return Dial(*leader);
-  // A refusal by the leader itself is final. A replica that knows no leader
-  // sends an empty address, but up to release 3.3 only these words.
-  if (!reply.has_leader_address() &&
-      reply.message().find("does not lead") == std::string::npos) {
-    return Finish(reply);
-  }
+  // A replica that knows no leader sends an empty address.
   TryNext();
 }
 

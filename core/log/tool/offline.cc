@@ -85,11 +85,11 @@ absl::StatusOr<bool> LostVotes(io::Disk& disk, const std::string& directory,
   options.incarnation = identity.incarnation();
   options.from = identity.journal_from();
   options.upto = identity.journal_upto();
-  options.blind_through = identity.blind_through();
+  options.lost_frames_through = identity.lost_frames_through();
   options.settled = identity.settled();
   log::Journal::Contents contents;
   RETURN_IF_ERROR(log::Journal::Open(disk, options, &contents).status());
-  return contents.blind;
+  return contents.lost_votes;
 }
 
 absl::StatusOr<std::unique_ptr<Storage>> OpenFresh(io::Disk& disk,
@@ -376,7 +376,8 @@ absl::StatusOr<Summary> Summarize(io::Disk& disk,
   summary.base = state.base;
   summary.learned = std::max(state.settled, WholeUpto(state));
   ASSIGN_OR_RETURN(auto lost, LostVotes(disk, directory, summary.identity));
-  summary.blind = lost || summary.identity.blind_below() > state.settled;
+  summary.lost_votes =
+      lost || summary.identity.lost_votes_below() > state.settled;
   summary.salvaged =
       disk.Stat(absl::StrCat(directory, "/records.damaged")).ok();
   for (const auto& [begin, end] : state.holes) summary.damaged += end - begin;
@@ -583,7 +584,7 @@ absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory,
   identity.set_generation(forced.generation);
   QuarantineDuringWork(identity, absl::StrCat(kForcing, forced.vouched))
       .set_vouched(forced.vouched);
-  identity.set_blind_below(0);
+  identity.set_lost_votes_below(0);
   identity.clear_superseded();
   // This must precede the entry that makes it the only member, which in the old
   // generation would create a second log.

@@ -36,7 +36,7 @@ struct Summary {
   // for which only the ballot is left.
   uint64_t accepted = 0;
   uint64_t faulty = 0;
-  bool blind = false;  // Votes were lost without a trace.
+  bool lost_votes = false;  // Votes were lost without a trace.
   // True if LevelDB's files were damaged. The originals are kept in
   // DIR/records.damaged.
   bool salvaged = false;

@@ -207,7 +207,7 @@ absl::Status RunOfflineStatus(const Flags& flags) {
          w.Key("learned").Uint(summary.learned);
          w.Key("accepted").Uint(summary.accepted);
          w.Key("damaged").Uint(summary.damaged + summary.faulty);
-         w.Key("blind").Bool(summary.blind);
+         w.Key("blind").Bool(summary.lost_votes);
          w.Key("salvaged").Bool(summary.salvaged);
        },
        {absl::StrCat("member      ", Hex(identity.member_id())),
@@ -222,7 +222,7 @@ absl::Status RunOfflineStatus(const Flags& flags) {
                      " learned, ", summary.accepted, " accepted"),
         absl::StrCat("damage      ", summary.damaged, " learned, ",
                      summary.faulty, " voted for",
-                     summary.blind ? ", votes were lost" : "",
+                     summary.lost_votes ? ", votes were lost" : "",
                      summary.salvaged ? ", records were salvaged" : "")});
   return absl::OkStatus();
 }
@@ -324,13 +324,13 @@ absl::Status RunVerify(const Flags& flags) {
        [&](JsonWriter& w) {
          w.Key("checked").Uint(checked);
          w.Key("damaged").Uint(damaged);
-         w.Key("blind").Bool(summary.blind);
+         w.Key("blind").Bool(summary.lost_votes);
          w.Key("salvaged").Bool(summary.salvaged);
        },
        {absl::StrCat(checked, " positions read, ", damaged, " damaged",
-                     summary.blind ? "; votes were lost" : "",
+                     summary.lost_votes ? "; votes were lost" : "",
                      summary.salvaged ? "; records were salvaged" : "")});
-  if (damaged > 0 || summary.blind) {
+  if (damaged > 0 || summary.lost_votes) {
     return absl::DataLossError(
         "there is damage; start the replica with the other members, and it "
         "fetches what it lost");

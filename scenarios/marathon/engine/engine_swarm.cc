@@ -17,15 +17,6 @@ namespace {
 
 namespace model = sim::stack::model;
 
-constexpr model::FormerScript kFormerScripts[] = {
-    {"interrupted-backup",
-     "step-back-up step-cancel-transfer step-restart-program step-restore"},
-    {"interrupted-project",
-     "step-deploy step-deploy-defect step-cancel step-roll-back"},
-    {"project", "step-deploy step-scale step-stop step-start step-roll-back"},
-    {"restore-as", "step-back-up step-restore-as"},
-    {"retired-host", "step-replace-host"}};
-
 std::vector<Operation> AllOperations() {
   std::vector<Operation> all;
   for (const auto list :
@@ -57,8 +48,6 @@ sim::Plan DrawEnginePlan(uint64_t seed) {
     const bool is_due = !has_steps && i == (seed - seed / kPeriod) % all.size();
     plan.Add({all[i].name, Kind::kOption, is_due, 0, 1});
   }
-  for (const model::FormerScript& script : kFormerScripts)
-    plan.Add({script.knob, Kind::kOption, 0, 0, 1});
   model::DrawSteps(*random->Split("steps"), has_steps, plan);
   return plan;
 }
@@ -75,9 +64,7 @@ sim::Plan StackPlanOf(const sim::Plan& plan) {
 }
 
 void RunEngineSwarm(sim::World& world, const sim::Plan& plan) {
-  sim::Plan steps = StackPlanOf(plan);
-  if (model::RaiseSteps(kFormerScripts, plan, steps) || plan.at("steps") != 0)
-    return model::RunSteps(world, steps);
+  if (plan.at("steps") != 0) return model::RunSteps(world, StackPlanOf(plan));
   for (const Operation& operation : AllOperations()) {
     if (plan.at(operation.name) == 0) continue;
     User user(world, plan);

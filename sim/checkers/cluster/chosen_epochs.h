@@ -22,9 +22,6 @@ class ChosenEpochs {
   // The agent with this work directory has accepted a master of `epoch`.
   // Repeated calls are allowed.
   void Accepts(const std::string& agent, uint64_t epoch);
-  [[deprecated]] void Obeys(const std::string& agent, uint64_t epoch) {
-    Accepts(agent, epoch);
-  }
 
  private:
   World& world_;

@@ -20,15 +20,11 @@ class EpochFencing {
   // The agent with this work directory has accepted a master of `epoch`.
   // Repeated calls are allowed.
   void Accepts(const std::string& agent, uint64_t epoch);
-  [[deprecated]] void Obeys(const std::string& agent, uint64_t epoch) {
-    Accepts(agent, epoch);
-  }
 
  private:
   World& world_;
   std::map<std::string, uint64_t> epochs_;
 };
-using Obedience [[deprecated]] = EpochFencing;
 
 }  // namespace quorate::sim
 

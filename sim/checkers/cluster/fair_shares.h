@@ -24,7 +24,6 @@ class FairShares {
  public:
   // Only the frameworks in Sharing::long_filters set longer filters.
   static constexpr io::Duration kLongestFilter = std::chrono::seconds(6);
-  [[deprecated]] static constexpr io::Duration kLongestRefusal = kLongestFilter;
 
   // `world` outlives the checker; a violation fails its run.
   explicit FairShares(World& world) : world_(world) {}

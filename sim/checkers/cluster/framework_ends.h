@@ -37,10 +37,6 @@ class FrameworkEnds {
 
   // `subject` was notified that this framework has ended.
   void EndReported(absl::string_view subject, const std::string& framework_id);
-  [[deprecated]] void ToldEnded(absl::string_view subject,
-                                const std::string& framework_id) {
-    EndReported(subject, framework_id);
-  }
 
   // Records the committed registry state of any master, leading or not.
   void Committed(const registry::RegistryState& registry);

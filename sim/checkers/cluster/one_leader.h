@@ -23,7 +23,6 @@ class OneLeader {
 
   // How many masters have led so far.
   size_t terms() const { return leaders_.size(); }
-  [[deprecated]] size_t reigns() const { return terms(); }
 
  private:
   World& world_;

@@ -170,7 +170,6 @@ class RegistryLinearizability {
   uint64_t next_ticket_ = 1;
   uint64_t answered_ = 0;
 };
-using RegistryWitness [[deprecated]] = RegistryLinearizability;
 
 }  // namespace quorate::sim
 

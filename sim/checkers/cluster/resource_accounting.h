@@ -44,23 +44,13 @@ struct Accounts {
   // Describes a holder that is missing or unreadable. Empty if there is none.
   std::string wrong;
 };
-using Books [[deprecated]] = Accounts;
 
 // Returns a master's view of an agent, computed from the tasks, executors and
 // offers and not from the master's own sums.
 Accounts AccountsOf(const master::Cluster& cluster, const master::Agent& agent);
-[[deprecated]] inline Accounts BooksOf(const master::Cluster& cluster,
-                                       const master::Agent& agent) {
-  return AccountsOf(cluster, agent);
-}
 // Returns an agent's view of itself.
 Accounts AccountsOf(const std::string& agent, const Resources& total,
                     const agent::Workload& workload);
-[[deprecated]] inline Accounts BooksOf(const std::string& agent,
-                                       const Resources& total,
-                                       const agent::Workload& workload) {
-  return AccountsOf(agent, total, workload);
-}
 
 class ResourceAccounting {
  public:
@@ -81,7 +71,6 @@ class ResourceAccounting {
   World& world_;
   uint64_t checked_ = 0;
 };
-using ResourceBooks [[deprecated]] = ResourceAccounting;
 
 }  // namespace quorate::sim
 

@@ -42,11 +42,6 @@ class TaskTruth {
   // The framework has received this state of the task, such as "TASK_RUNNING".
   void Reported(const std::string& framework_id, const std::string& task_id,
                 const std::string& state);
-  [[deprecated]] void Told(const std::string& framework_id,
-                           const std::string& task_id,
-                           const std::string& state) {
-    Reported(framework_id, task_id, state);
-  }
   // The framework wants the task to end.
   void KillWanted(const std::string& framework_id, const std::string& task_id);
   // A master has removed the framework. All its tasks must end, and no updates

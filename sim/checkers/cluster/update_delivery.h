@@ -40,12 +40,6 @@ class UpdateDelivery {
   // The framework has received this update from `agent`.
   void Delivered(const std::string& agent, const std::string& framework_id,
                  const std::string& task_id, const std::string& uuid);
-  [[deprecated]] void Heard(const std::string& agent,
-                            const std::string& framework_id,
-                            const std::string& task_id,
-                            const std::string& uuid) {
-    Delivered(agent, framework_id, task_id, uuid);
-  }
 
   // The agent's checkpoints were lost or replaced, so it may have forgotten the
   // updates that it has accepted so far.
@@ -57,13 +51,8 @@ class UpdateDelivery {
   // `judged`, only the frameworks for whose id it returns true count.
   std::string Undelivered(
       const std::function<bool(const std::string&)>& judged = nullptr) const;
-  [[deprecated]] std::string Unheard(
-      const std::function<bool(const std::string&)>& judged = nullptr) const {
-    return Undelivered(judged);
-  }
   uint64_t taken() const { return taken_; }
   uint64_t delivered() const { return delivered_; }
-  [[deprecated]] uint64_t heard() const { return delivered(); }
 
  private:
   class Observer;

@@ -103,10 +103,6 @@ inline bool InsertStaleRead(io::Random& random, std::vector<Call>& calls) {
   }
   return false;
 }
-[[deprecated]] inline bool PlantStaleRead(io::Random& random,
-                                          std::vector<Call>& calls) {
-  return InsertStaleRead(random, calls);
-}
 
 }  // namespace quorate::sim
 

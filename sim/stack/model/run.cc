@@ -4,7 +4,6 @@
 #include <map>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "glog/logging.h"
 #include "sim/stack/model/events.h"
 #include "sim/stack/model/phases.h"
@@ -168,25 +167,6 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
            has_step ? static_cast<uint64_t>(step.weight) : 0, 0, 100});
     }
   }
-}
-
-bool RaiseSteps(std::span<const FormerScript> scripts, const Plan& plan,
-                Plan& steps) {
-  constexpr uint64_t kWeight = 8;
-  bool has_script = false;
-  for (const FormerScript& script : scripts) {
-    if (plan.at(script.knob) == 0) continue;
-    has_script = true;
-    for (const absl::string_view knob : absl::StrSplit(script.steps, ' ')) {
-      const uint64_t least = knob == "steps-primaries" ? 100 : kWeight;
-      CHECK(steps.Set(knob, std::max(steps.at(knob), least)).ok());
-    }
-  }
-  if (has_script && steps.at("steps") == 0) {
-    CHECK(steps.Set("steps", 0xfff).ok());
-    CHECK(steps.Set("steps-attributes", 1).ok());
-  }
-  return has_script;
 }
 
 void RunSteps(World& world, const Plan& knobs) {

@@ -7,8 +7,6 @@
 #ifndef QUORATE_SIM_STACK_MODEL_RUN_H_
 #define QUORATE_SIM_STACK_MODEL_RUN_H_
 
-#include <span>
-
 #include "io/random.h"
 #include "sim/swarm/plan.h"
 #include "sim/world/world.h"
@@ -17,17 +15,6 @@ namespace quorate::sim::stack::model {
 
 // Adds the model's knobs to `plan`. They are tame unless `has_steps` is set.
 void DrawSteps(io::Random& random, bool has_steps, Plan& plan);
-
-// The released knob of a script that has become steps.
-struct FormerScript {
-  const char* knob;
-  const char* steps;  // The knobs that it raises, with spaces between them.
-};
-
-// Raises the knobs in `steps` for each of the `scripts` that `plan` asks for.
-// Returns whether there is one.
-bool RaiseSteps(std::span<const FormerScript> scripts, const Plan& plan,
-                Plan& steps);
 
 // `knobs` are those of Swarm.Stack. The cluster has the settings of `mesos
 // init`, and at least three agents.

@@ -286,7 +286,7 @@ class LogUpkeepSwarm {
         !ExpectOk(backup.status(), "a backup")) {
       return;
     }
-    if (summary->base != before.base || summary->blind ||
+    if (summary->base != before.base || summary->lost_votes ||
         summary->damaged + summary->faulty > 0 ||
         summary->learned != before.learned_upto ||
         backup->header.end() != before.learned_upto) {

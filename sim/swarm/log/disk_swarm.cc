@@ -96,7 +96,7 @@ class ReplicaDiskSwarm {
     if (kind == 29) return Truncate();
     if (kind == 30) return storage_->Reopen();
     identity_.set_generation(++generation_.attempted);
-    identity_.set_blind_below(storage_->identity().blind_below());
+    identity_.set_lost_votes_below(storage_->identity().lost_votes_below());
     RETURN_IF_ERROR(storage_->SetIdentity(identity_));
     generation_.Acknowledge();
     return absl::OkStatus();

@@ -41,11 +41,6 @@ class FallibleOperator {
   }
 
   void Run(uint64_t mistakes) {
-    const auto releases = world_.NewRandom("releases of the hosts");
-    const uint64_t older = releases->Below(2) * 3;
-    for (uint64_t n = 0; n < older; ++n)
-      log_.JudgeByLength(
-          static_cast<int>(releases->Below(OperatedLog::kHosts)));
     Form();
     while (!steps_.empty() && !OneIn(4)) TakeNextStep();
     for (; mistakes > 0 && !world_.failure(); --mistakes) {

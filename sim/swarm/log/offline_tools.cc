@@ -108,7 +108,7 @@ class OfflineTools {
                 summary->damaged == Count("damaged") &&
                 summary->accepted == Count("accepted") &&
                 summary->faulty == Count("faulty") &&
-                summary->blind == (model_.blind_below > 0) &&
+                summary->lost_votes == (model_.lost_votes_below > 0) &&
                 summary->salvaged == disk_.io().Stat(salvaged).ok(),
             "a summary differs from the replica");
     MistakeDirectory();
@@ -146,7 +146,7 @@ class OfflineTools {
                 identity.generation() > newest &&
                 (floor_.preferred <= newest ||
                  identity.generation() == floor_.preferred) &&
-                !summary->blind,
+                !summary->lost_votes,
             "the new generation does not succeed the old one");
     const uint64_t last = summary->learned - 1;
     log::Config config;

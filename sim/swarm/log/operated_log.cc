@@ -159,10 +159,9 @@ void OperatedLog::Start(int i, Flags flags) {
   options.quorum = flags.quorum;
   options.address = address(i);
   options.builtin_election = true;
-  if (!site.judges_by_length)
-    options.rivalry = hosts_decide_ ? log::LogOptions::Rivalry::kAsHostDecides
-                                    : log::LogOptions::Rivalry::kByUse;
-  options.appends_on_full_disk = !site.judges_by_length;
+  options.rivalry = hosts_decide_ ? log::LogOptions::Rivalry::kAsHostDecides
+                                  : log::LogOptions::Rivalry::kByUse;
+  options.appends_on_full_disk = true;
   options.segment_bytes = kOperatedSegmentBytes;
   options.reserve_bytes = kOperatedReserveBytes;
   std::vector<io::Endpoint> peers;

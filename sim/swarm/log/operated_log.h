@@ -70,9 +70,6 @@ class OperatedLog {
   // The client stops writing to that host.
   void Neglect(int i) { sites_[i].is_neglected = true; }
 
-  // From its next start, that host judges its rivals as release 3.3 does.
-  void JudgeByLength(int i) { sites_[i].judges_by_length = true; }
-
   // From their next starts, the replicas leave disputes to their hosts, as
   // those of Marathon and Chronos do.
   void LetHostsDecide() { hosts_decide_ = true; }
@@ -102,7 +99,6 @@ class OperatedLog {
     Process* process = nullptr;
     Flags flags = {};
     bool is_neglected = false;
-    bool judges_by_length = false;
   };
 
   void ReplaceDisk(int i, const FileSystem::NodePtr& contents);

@@ -55,7 +55,7 @@ std::string UntracedVote(const ReplicaModel& model,
     const log::Slot slot =
         found == state.slots.end() ? log::Slot() : found->second;
     if (slot.state == SlotState::kLearned || ballot <= slot.ballot) continue;
-    if (at >= state.blind_below || state.blind_promised < ballot)
+    if (at >= state.lost_votes_below || state.lost_votes_promise < ballot)
       return absl::StrCat("the vote at ", at, " is lost without a trace");
   }
   return "";
@@ -128,7 +128,8 @@ std::string ReplicaModel::Judge(const log::ReplicaState& state,
   if (!base.Admits(state.base)) return "the base is wrong";
   if (state.settled < std::max(settled, state.base)) return "less is settled";
   if (harm != Harm::kJournal &&
-      state.blind_below != (blind_below > state.settled ? blind_below : 0)) {
+      state.lost_votes_below !=
+          (lost_votes_below > state.settled ? lost_votes_below : 0)) {
     return "the bound of the lost votes has changed";
   }
   for (const std::string& wrong :
@@ -149,7 +150,7 @@ void ReplicaModel::Adopt(const log::ReplicaState& state) {
         found == state.seen.end() ? 0 : found->second.incarnation;
   }
   settled = state.settled;
-  blind_below = state.blind_below;
+  lost_votes_below = state.lost_votes_below;
   held = state.slots;
   std::erase_if(held, [](auto& it) { return it.second.ballot.round == 0; });
   stored = learned = LearnedIn(state);

@@ -60,7 +60,7 @@ struct ReplicaModel {
   Growing<uint64_t> base;
   std::map<log::MemberId, Growing<uint64_t>> histories;
   uint64_t settled = 0;
-  uint64_t blind_below = 0;
+  uint64_t lost_votes_below = 0;
 
   // Every vote and every learned entry that the storage was ever given.
   std::map<VoteId, log::Entry> proposed;

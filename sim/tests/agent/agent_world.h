@@ -50,7 +50,6 @@ class ScriptedMaster final : public Program, private wire::Link::Listener {
   void Announce();
   bool connected() const { return link_ != nullptr; }
   wire::LeaderTerm Term() const;
-  [[deprecated]] wire::LeaderTerm Reign() const { return Term(); }
   io::Environment& environment() { return environment_; }
 
  private:

@@ -140,7 +140,7 @@ Outcome Start(FileSystem& files, const Memory& memory) {
   for (const auto& [position, slot] : state.slots) {
     outcome.lost += slot.state == Slot::State::kFaulty ? 1 : 0;
   }
-  outcome.votes_lost = state.blind_below > 0;
+  outcome.votes_lost = state.lost_votes_below > 0;
   second->reset();
   auto third = Storage::Open(again.disk(), SmallOptions());
   const std::string later =

@@ -258,16 +258,16 @@ TEST(Force, ForgetsWhatWasLost) {
         disk.disk().Remove(absl::StrCat(kLogDirectory, "/", journal));
     EXPECT_TRUE(removed.ok() || absl::IsNotFound(removed));
   }
-  EXPECT_TRUE(Summarize(disk.disk(), kLogDirectory)->blind);
+  EXPECT_TRUE(Summarize(disk.disk(), kLogDirectory)->lost_votes);
   auto forced = Force(disk.disk(), kLogDirectory);
   ASSERT_TRUE(forced.ok()) << forced.status();
   EXPECT_EQ(forced->vouched, kLearned);
-  EXPECT_FALSE(Summarize(disk.disk(), kLogDirectory)->blind);
+  EXPECT_FALSE(Summarize(disk.disk(), kLogDirectory)->lost_votes);
   Memory memory;
   Replica replica(disk.disk(), log::SmallOptions(), &memory);
   ASSERT_TRUE(replica.Open().ok());
   const log::ReplicaState state = replica.storage().TakeState();
-  EXPECT_EQ(state.blind_below, 0u);
+  EXPECT_EQ(state.lost_votes_below, 0u);
   EXPECT_EQ(state.settled, forced->end);
 }
 
@@ -362,7 +362,7 @@ TEST(Verification, SeesASalvage) {
   std::unique_ptr<FileSystem> files = Stopped();
   WatchedDisk disk(*files);
   auto summary = Summarize(disk.disk(), kLogDirectory);
-  EXPECT_FALSE(summary->salvaged || summary->blind);
+  EXPECT_FALSE(summary->salvaged || summary->lost_votes);
   ASSERT_TRUE(
       disk.disk().Remove(absl::StrCat(kLogDirectory, "/records/CURRENT")).ok());
   summary = Summarize(disk.disk(), kLogDirectory);

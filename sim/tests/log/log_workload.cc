@@ -109,7 +109,7 @@ std::string Memory::MissingVotes(const ReplicaState& state,
     if (position < state.settled) continue;
     auto found = state.slots.find(position);
     if (found == state.slots.end()) {
-      if (position < state.blind_below) continue;
+      if (position < state.lost_votes_below) continue;
       return absl::StrCat("no vote at ", position);
     }
     if (found->second.state == Slot::State::kLearned) continue;
@@ -127,7 +127,7 @@ std::string Memory::Missing(Storage& storage, bool damaged) const {
   if (attempted < state.promised) return "the promise was never made";
   if (state.base < base) return "the base is lower";
   if (state.settled < settled) return "less is settled";
-  if (!damaged && state.blind_below > 0) return "it has lost votes";
+  if (!damaged && state.lost_votes_below > 0) return "it has lost votes";
   if (!damaged && !state.holes.empty()) {
     return absl::StrCat("a hole at ", state.holes.begin()->first);
   }

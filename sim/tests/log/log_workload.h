@@ -103,11 +103,6 @@ class Replica {
 // restarts.
 absl::Status RunWorkload(io::Disk& disk, const Storage::Options& options,
                          Memory* memory);
-[[deprecated]] inline absl::Status Live(io::Disk& disk,
-                                        const Storage::Options& options,
-                                        Memory* memory) {
-  return RunWorkload(disk, options, memory);
-}
 
 }  // namespace quorate::log
 

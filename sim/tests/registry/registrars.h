@@ -151,7 +151,6 @@ class Registrars {
   sim::World world_;
   sim::LogAgreement agreement_{world_};
   sim::RegistryLinearizability linearizability_{world_};
-  sim::RegistryLinearizability& witness_ = linearizability_;  // Deprecated.
   std::set<int> unwatched_;
   bool expects_failure_ = false;
   sim::Network network_;
