@@ -728,6 +728,12 @@ TEST_F(RegistryFirstTest, TheNextLeaderRecognizesAFirstSubscription) {
               headers)
         .status;
   };
+  Harness without_records;
+  EXPECT_EQ(subscribe(without_records, "7/1"), 200);
+  Harness successor({}, without_records.registry().state());
+  EXPECT_EQ(subscribe(successor, "7/2"), 200);
+  EXPECT_EQ(successor.registry().state().frameworks().size(), 1);
+
   mesos::v1::FrameworkID gone;
   gone.set_value("gone");
   registry::Operation write;

@@ -205,9 +205,6 @@ std::string Frameworks::StoredId(const std::string& key) const {
 // Also erases the records of the frameworks that have gone.
 void Frameworks::StoreId(const std::string& key, const std::string& id) {
   const registry::RegistryState& state = context_.registry->state();
-  // A subscription never writes a cluster's first record, because masters
-  // before 3.1 could no longer run.
-  if (state.network().empty() && state.hosts().empty()) return;
   registry::Operation write;
   for (const auto& [other, known] :
        registry::ReadRecords<mesos::v1::FrameworkID>(state,
