@@ -79,9 +79,6 @@ struct Grant {
 // Converts `refuse_seconds` of v1 Filters. A negative value or NaN means the
 // default, and the maximum is a year.
 io::Duration FilterDuration(double seconds);
-[[deprecated]] inline io::Duration RefusalDuration(double seconds) {
-  return FilterDuration(seconds);
-}
 
 class Allocator {
  public:
@@ -148,9 +145,6 @@ class Allocator {
   io::Instant next_filter_end() const { return ends_.begin()->first; }
   // Counts the offer filters of each role that has a demand or a filter.
   std::map<std::string, size_t> FiltersByRole() const;
-  [[deprecated]] std::map<std::string, size_t> RefusalsByRole() const {
-    return FiltersByRole();
-  }
   // The number of pairs of framework and role that the allocator tracks.
   size_t takers() const { return takers_.size() - free_takers_.size(); }
 

@@ -11,13 +11,8 @@ namespace quorate::allocator {
 
 inline constexpr io::Duration kDefaultFilterDuration = std::chrono::seconds(5);
 inline constexpr io::Duration kMaxFilterDuration = std::chrono::hours(24 * 365);
-[[deprecated]] inline constexpr io::Duration kDefaultRefusal =
-    kDefaultFilterDuration;
-[[deprecated]] inline constexpr io::Duration kMaxRefusal = kMaxFilterDuration;
 // The maximum number of filters of one framework and role on one agent.
 inline constexpr size_t kMaxFiltersPerAgent = 32;
-[[deprecated]] inline constexpr size_t kMaxRefusalsPerAgent =
-    kMaxFiltersPerAgent;
 
 // An offer holds at least one of these.
 inline constexpr double kMinOfferedCpus = 0.01;

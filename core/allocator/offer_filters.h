@@ -81,8 +81,6 @@ class OfferFilters {
   std::vector<Pattern> patterns_;  // A pattern without uses can be reused.
   io::Instant next_end_ = io::Instant::max();
 };
-using Refusals [[deprecated]] = OfferFilters;
-
 }  // namespace quorate::allocator
 
 #endif  // QUORATE_CORE_ALLOCATOR_OFFER_FILTERS_H_

@@ -89,8 +89,6 @@ class AnnouncementDetector final : public Detector,
   // The leader last reported to the caller, serialized; empty for no leader.
   std::optional<std::string> reported_;
 };
-using NewsDetector [[deprecated]] = AnnouncementDetector;
-
 }  // namespace quorate::election
 
 #endif  // QUORATE_CORE_ELECTION_ANNOUNCEMENT_DETECTOR_H_

@@ -23,8 +23,6 @@ class LeaderAnnouncement;
 
 // The announcement is repeated at this interval.
 inline constexpr io::Duration kAnnouncementInterval = std::chrono::seconds(5);
-[[deprecated]] inline constexpr io::Duration kNewsInterval =
-    kAnnouncementInterval;
 // Further links are closed, and their detectors try another master.
 inline constexpr size_t kMaxDetectors = 100000;
 

@@ -34,8 +34,6 @@ struct LeadershipState {
   // The prefix of the masters' URLs.
   const char* url_prefix = "http://";
 };
-using Standing [[deprecated]] = LeadershipState;
-
 }  // namespace quorate::master
 
 #endif  // QUORATE_CORE_MASTER_LEADERSHIP_LEADERSHIP_STATE_H_

@@ -2,6 +2,8 @@
 
 #include <glog/logging.h>
 
+#include <utility>
+
 #include "core/api/local_message.h"
 
 namespace quorate::master {
@@ -12,20 +14,6 @@ PackedTask::PackedTask(std::string id, SharedId framework_id, SharedId agent_id,
       framework_id_(std::move(framework_id)),
       agent_id_(std::move(agent_id)) {
   Pack(*task);
-}
-
-PackedTask::PackedTask(const PackedTask& other)
-    : id_(other.id_),
-      framework_id_(other.framework_id_),
-      agent_id_(other.agent_id_),
-      state_(other.state_),
-      bytes_(other.bytes_) {
-  if (other.open_) open_ = std::make_unique<mesos::v1::Task>(*other.open_);
-}
-
-void PackedTask::set_state(mesos::v1::TaskState state) {
-  state_ = state;
-  if (open_) open_->set_state(state);
 }
 
 void PackedTask::Pack(mesos::v1::Task& task) {
@@ -50,7 +38,6 @@ void PackedTask::Pack(mesos::v1::Task& task) {
 }
 
 void PackedTask::Unpack(mesos::v1::Task* out) const {
-  if (open_) return out->CopyFrom(*open_);
   CHECK(out->ParsePartialFromString(bytes_)) << id_;
   out->set_state(state_);
   out->mutable_task_id()->set_value(id_);
@@ -67,20 +54,10 @@ void PackedTask::Unpack(mesos::v1::Task* out) const {
 }
 
 void PackedTask::Edit(const std::function<void(mesos::v1::Task&)>& edit) {
-  if (open_) return edit(*open_);
   api::LocalMessage<mesos::v1::Task> task;
   Unpack(task.get());
   edit(*task);
   Pack(*task);
-}
-
-mesos::v1::Task& PackedTask::Open() const {
-  if (!open_) {
-    auto task = std::make_unique<mesos::v1::Task>();
-    Unpack(task.get());
-    open_ = std::move(task);
-  }
-  return *open_;
 }
 
 }  // namespace quorate::master

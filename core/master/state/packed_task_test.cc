@@ -48,50 +48,5 @@ TEST(PackedTaskTest, KeepsEveryFieldThroughEditsAndCopies) {
   EXPECT_EQ(TextOf(packed), expected.DebugString());
 }
 
-TEST(PackedTaskTest, StillServesAsAMessage) {
-  PackedTask packed = PackedExample();
-  EXPECT_EQ(packed.statuses_size(), 3);
-  packed.mutable_agent_id()->set_value("c");
-  EXPECT_EQ(packed.agent(), "c");
-  const mesos::v1::Task& message = packed;
-  packed.set_state(mesos::v1::TASK_FAILED);
-  packed.Edit([](mesos::v1::Task& task) { task.set_user("root"); });
-  EXPECT_EQ(message.state(), mesos::v1::TASK_FAILED);
-  EXPECT_EQ(message.user(), "root");
-  EXPECT_EQ(TextOf(PackedTask(packed)), message.DebugString());
-  packed = Example();
-  EXPECT_EQ(TextOf(packed), Example().DebugString());
-}
-
-TEST(PackedTaskTest, StillHasTheAddressAndTheMethodsOfAMessage) {
-  PackedTask packed = PackedExample();
-  std::string bytes;
-  ASSERT_TRUE(packed.SerializePartialToString(&bytes));
-  PackedTask other;
-  mesos::v1::Task* address = &other;
-  ASSERT_TRUE(address->ParsePartialFromString(bytes));
-  EXPECT_EQ(TextOf(other), TextOf(PackedExample()));
-  other.Clear();
-  packed.Swap(&other);
-  EXPECT_EQ(packed.id(), "");
-  EXPECT_EQ(other.id(), PackedExample().id());
-}
-
-TEST(PackedTaskTest, IsStillPassedAsAMessage) {
-  using mesos::v1::Task;
-  PackedTask packed = PackedExample();
-  [](Task& task) { task.set_name("db"); }(packed);
-  [](Task task) { task.clear_name(); }(packed);
-  EXPECT_EQ([](const Task& task) { return task.name(); }(packed), "db");
-  const google::protobuf::Message& any = std::as_const(packed);
-  EXPECT_EQ(any.DebugString(), TextOf(packed));
-  Task assigned;
-  assigned = PackedTask(packed);
-  EXPECT_EQ(assigned.name(), "db");
-#ifdef __clang__
-  EXPECT_EQ([](Task&& task) { return task.name(); }(std::move(packed)), "db");
-#endif
-}
-
 }  // namespace
 }  // namespace quorate::master
