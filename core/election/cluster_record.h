@@ -5,9 +5,7 @@
 // there.
 //
 // The first release kept it at <path>/cluster_id, where clients take it for the
-// leader's znode. Every lookup first moves such a record. A master of that
-// release writes it again when it is elected, which is harmless: the last
-// master to be upgraded moves it for good.
+// leader's znode. Every lookup first moves such a record.
 //
 //   ClusterRecord record(environment, group, "", [&](const auto& content) {
 //     const absl::StatusOr<std::string> id = ParseClusterRecord(url, content);

@@ -12,14 +12,14 @@ namespace {
 
 struct RecordedAddress {
   static constexpr char kSubject[] = "the answer to the change of address";
-  std::string address;  // A master of 3.1 sends none.
+  std::string address;
   std::string certificate;
   std::string masters;
   bool agent_connected = false;
 
   void Read(const client::Field& field) {
-    field.Optional("address", address);
-    field.RequiredIf(!address.empty(), "certificate", certificate);
+    field.Required("address", address);
+    field.Required("certificate", certificate);
     field.Required("masters", masters);
     field.Optional("agent_connected", agent_connected);
   }
@@ -64,10 +64,6 @@ absl::StatusOr<AddressChange::Granted> AddressChange::Decode(
     const absl::StatusOr<std::string>& body) const {
   const auto answer = client::DecodeText<RecordedAddress>(body);
   RETURN_IF_ERROR(answer.status());
-  if (answer->address.empty()) {
-    return absl::UnimplementedError(
-        "the leading master cannot change addresses; upgrade the masters");
-  }
   if (answer->address != identity_.enrollment.ip) {
     return absl::AbortedError(absl::StrCat(
         identity_.enrollment.name, " still answers at ", answer->address,

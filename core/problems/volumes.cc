@@ -37,7 +37,7 @@ std::string AdviceToRestore(const client::VolumeRecord& volume,
   std::string one =
       AdviceUnless(found, "run $", Remedy::kRestoreLostVolume, subject);
   if (one.empty() || volume.last_backup.empty()) return one;
-  // Marathon 3.3 and earlier do not name the service of a replica.
+  // Without `backup_of`, the backup is of this replica's volume alone.
   return absl::StrCat(
       volume.all_replicas_lost && volume.backup_of.empty()
           ? "run "

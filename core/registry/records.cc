@@ -2,22 +2,9 @@
 
 #include <glog/logging.h>
 
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "core/registry/record.pb.h"
 
 namespace quorate::registry {
-
-absl::Status CheckRecordsWritable(const RegistryState& state,
-                                  const std::vector<std::string>& older) {
-  // No older master runs on a registry with such entries.
-  if (older.empty() || !state.network().empty() || !state.hosts().empty())
-    return absl::OkStatus();
-  return absl::UnavailableError(
-      absl::StrCat("The masters at ", absl::StrJoin(older, ", "),
-                   " are down or older than version 3.1; start or upgrade "
-                   "them, and try again"));
-}
 
 void PutRecord(const std::string& key,
                const google::protobuf::MessageLite& record, Operation& write) {

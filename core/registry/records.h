@@ -5,30 +5,20 @@
 //   EraseRecord("user/eve", write);
 //   for (const auto& [name, user] : ReadRecords<User>(state, "user/")) ...
 //
-// Records share the table of the cluster network. A master of version 3.1 keeps
-// them in its snapshots and backups and ignores them, whereas it would exit on
-// a new field of the registry. Masters before kFirstVersionWithRecords exit.
+// Records share the table of the cluster network. A master of the previous
+// release keeps a new kind of record and ignores it, whereas it would exit on a
+// new field of the registry.
 
 #ifndef QUORATE_CORE_REGISTRY_RECORDS_H_
 #define QUORATE_CORE_REGISTRY_RECORDS_H_
 
-#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
-#include "absl/status/status.h"
 #include "core/registry/registrar.h"
 
 namespace quorate::registry {
-
-inline constexpr uint32_t kFirstVersionWithRecords = 4;
-
-// Fails with Unavailable if a record could end a master. `older` is the result
-// of MembersBefore(kFirstVersionWithRecords).
-absl::Status CheckRecordsWritable(const RegistryState& state,
-                                  const std::vector<std::string>& older);
 
 void PutRecord(const std::string& key,
                const google::protobuf::MessageLite& record, Operation& write);

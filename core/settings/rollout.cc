@@ -71,10 +71,6 @@ std::string MissingHosts(const Stored& stored, const Survey& survey) {
                      MarathonPort(ParseValues(RunningChange(stored)->values()));
   bool any_master = false;
   for (const auto& [name, host] : survey.hosts) {
-    if (host.is_old)
-      return name +
-             " runs an earlier release; upgrade it, and restart mesos-renew "
-             "there";
     if (!host.is_master) continue;
     any_master |= survey.Answers(host);
     // Its replica would know none of the new addresses.

@@ -27,7 +27,6 @@ namespace quorate::settings {
 struct HostState {
   bool is_master = false;
   bool leads = false;
-  bool is_old = false;               // Its mesos-renew is of version 3.1.
   std::optional<io::Instant> heard;  // From its mesos-renew.
   // Since when its agent or its master has answered without a break.
   std::optional<io::Instant> up_since;

@@ -59,8 +59,7 @@ std::string Updater::MakeReport() {
       report.add_restarted(program.name);
   }
   report.set_flags_hash(hosts::HexHash(report.flags().SerializeAsString()));
-  // The flags are repeated only if an order shows that the leader lacks them. A
-  // leader of version 3.1 refuses a renewal of that size.
+  // The flags are repeated only if an order shows that the leader lacks them.
   if (std::exchange(leaders_hash_, report.flags_hash()) == report.flags_hash())
     report.clear_flags();
   return report.SerializeAsString();

@@ -34,7 +34,6 @@ void AddOwnDifferences(const Stored& stored, const Survey& survey,
         failed ? " cannot take the cluster's settings, and keeps its earlier "
                  "ones: " +
                      failure->error()
-        : host.is_old ? " gets the cluster's settings when it is upgraded"
         : survey.Answers(host)
             ? " waits for its turn to take the cluster's settings"
             : " gets the cluster's settings when its mesos-renew reports again";

@@ -97,28 +97,14 @@ SCENARIO(Tokens, RevocationAndExpiryEndStreams) {
   }
 }
 
-// A master of protocol version 2 would exit on reading the entry.
-SCENARIO(Secrets, TheFirstOneWaitsForTheLastUpgrade) {
+SCENARIO(Secrets, TheFirstOneIsStoredWhileAMasterIsDown) {
   ProtectedCluster c(world);
   MasterNode& leader = c.cluster.AwaitLeader(60s);
-  MasterNode& old = *c.cluster.masters()[&leader == c.cluster.masters()[0]];
-  old.SetProtocol({1, 2});
-  old.Kill();
-  for (const io::Duration wait : {io::Duration(500ms), io::Duration(10s)}) {
-    world.RunFor(wait);
-    for (const Query& query :
-         {Query{"POST", "/tokens"}, Query{"PUT", "/secrets/a/b", "value"}}) {
-      const http::Response answer = c.AskLeader(PasswordOf("admin"), query);
-      EXPECT_NOW(answer.status == 409 && StrContains(answer.body, old.ip()));
-    }
-  }
-  old.SetProtocol({});
-  old.Kill();
-  c.Insist({"PUT", "/secrets/a/b", "value"});
-  old.Kill();
-  world.RunFor(500ms);
-  EXPECT_NOW(c.AskLeader(PasswordOf("admin"), {"POST", "/tokens"}).status ==
-             200);
+  c.cluster.masters()[&leader == c.cluster.masters()[0]]->PowerOff();
+  world.RunFor(10s);
+  for (const Query& query :
+       {Query{"PUT", "/secrets/a/b", "value"}, Query{"POST", "/tokens"}})
+    EXPECT_NOW(c.AskLeader(PasswordOf("admin"), query).status == 200);
 }
 
 SCENARIO(Secrets, ReachOnlyTheirScopeThroughFailoversAndARotation) {

@@ -265,24 +265,6 @@ SCENARIO(Keys, AReplacementAndAChangeOfSettingsTakeTurns) {
   AwaitAnswer(c, change);
 }
 
-// The renewal of version 3.1 says nothing about keys.
-SCENARIO(Keys, AnOlderHostHoldsUpAReplacement) {
-  JoinedCluster c(world);
-  JoinedHost& old = c.Add(Role::kAgent);
-  c.AwaitHealthy();
-  old.LosePower();
-  world.RunFor(5s);
-  const http::Request renewal = hosts::JsonPost(
-      "/join/renew", {{"name", json::Value(old.name())},
-                      {"password", json::Value(old.identity->Password())}});
-  const http::Request begin{.method = "POST", .target = "/ui/keys"};
-  AwaitAnswer(c, renewal);
-  EXPECT_NOW(absl::StrContains(c.Ask(begin).body, "cannot take new keys"));
-  AwaitAnswer(c, begin);  // It succeeds once the host counts as down.
-  AwaitAnswer(c, renewal);
-  AwaitAnswer(c, {.target = "/ui/keys"}, "upgrade that host");
-}
-
 SCENARIO(Keys, ARemovedMasterStopsReadingAndNothingRestarts) {
   JoinedCluster c(world);
   GrowToThreeMasters(c);

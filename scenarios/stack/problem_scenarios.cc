@@ -191,11 +191,6 @@ SCENARIO(Problems, ACertificateIsListedInItsLastFifth) {
   EXPECT_NOW(!site.webhook.Fires("certificate_expiring"));
   EXPECT_SOON(site.webhook.Fires("certificate_expiring"), 70s);
   EXPECT_NOW(site.Answers("status", 0, "/site.pem"));
-  // This is the request of 3.3's command, which would exit with 3.
-  const auto list =
-      site.stack.mesos.Master({.target = "/ui/problems?fresh=true"});
-  REQUIRE_NOW(list.ok());
-  EXPECT_NOW(!absl::StrContains(*list, "certificate_expiring"));
 }
 
 SCENARIO(Problems, ASilentNameServerIsMissedUntilItIsForgotten) {

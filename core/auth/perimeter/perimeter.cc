@@ -114,7 +114,7 @@ bool Perimeter::IsOwnHost(const std::string& ip) {
 }
 
 // An old list admits nobody before it is refreshed, because a removed host's
-// address may belong to a stranger by now.
+// address may have been reassigned by now.
 void Perimeter::OnConnection(std::unique_ptr<io::Connection> connection,
                              std::string first) {
   if (IsTrusted(*connection))

@@ -132,8 +132,8 @@ AccountRoutes::AccountRoutes(Context& context, Dispatch& dispatch,
     : context_(context), accounts_(accounts), login_checks_(context, agents) {
   const auto add = [&](const char* method, const char* path, const char* help,
                        auto handle) {
-    AddAccountRoute(dispatch, context, older_,
-                    {method, path, Scope::kLeader, help}, handle);
+    AddAccountRoute(dispatch, context, {method, path, Scope::kLeader, help},
+                    handle);
   };
   const auto list = [&context](auto json) {
     return [&context, json](AccountRequest& request) {
@@ -168,14 +168,13 @@ AccountRoutes::AccountRoutes(Context& context, Dispatch& dispatch,
       [&context](const http::Request& request, http::Responder responder) {
         responder.Send(http::Response::Json(SessionJson(context, request)));
       });
-  AddRegistryRoutes(dispatch, context, older_, login_checks_);
+  AddRegistryRoutes(dispatch, context, login_checks_);
 }
 
 void AccountRoutes::Start() {
   latest_ = ReadAccounts(context_.registry->state());
   accounts_.Refresh();
   if (!context_.security->config().credentials) return;
-  older_.Start();
   Sweep();
 }
 

@@ -12,7 +12,6 @@
 
 #include "core/master/accounts/account_edit.h"
 #include "core/master/accounts/login_checks.h"
-#include "core/master/accounts/older_daemons.h"
 #include "core/master/accounts/registry_accounts.h"
 #include "core/master/accounts/requests.h"
 
@@ -33,8 +32,6 @@ class AccountRoutes {
   // Call this on the leader when the registry or a file of logins has changed.
   void SweepSoon();
 
-  const OlderDaemons& older_daemons() const { return older_; }
-
  private:
   using Token = registry::Registry::Token;
 
@@ -54,7 +51,6 @@ class AccountRoutes {
   RegistryAccounts& accounts_;
   rights::Accounts latest_;  // It includes the changes that are not durable.
   std::vector<std::string> swept_logins_;  // Sorted.
-  OlderDaemons older_{context_};
   LoginChecks login_checks_;
   bool sweep_due_ = false;
   io::Timer sweep_;

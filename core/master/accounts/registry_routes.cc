@@ -88,7 +88,7 @@ absl::Status SealLogin(Context& context, const AccountRequest& request,
 absl::Status LoginNotStored(const absl::Status& cause) {
   const std::string message =
       absl::StrCat("The login was not stored: ", cause.message(),
-                   "; correct that, or store it unchecked with --no_check");
+                   "; correct that, or store it unchecked with --no-check");
   return client::Because(client::CausesOf(cause), {cause.code(), message});
 }
 
@@ -189,11 +189,11 @@ absl::Status ListRegistryLogins(Context& context, AccountRequest& request) {
 }  // namespace
 
 void AddRegistryRoutes(Dispatch& dispatch, Context& context,
-                       OlderDaemons& older, LoginChecks& checks) {
+                       LoginChecks& checks) {
   const auto add = [&](const char* method, const char* path, const char* help,
                        auto handle) {
-    AddAccountRoute(dispatch, context, older,
-                    {method, path, Scope::kLeader, help}, handle);
+    AddAccountRoute(dispatch, context, {method, path, Scope::kLeader, help},
+                    handle);
   };
   const auto change =
       std::bind_front(ChangeRegistryLogin, std::ref(context), &checks);

@@ -8,14 +8,13 @@
 
 #include "absl/status/status.h"
 #include "core/master/accounts/login_checks.h"
-#include "core/master/accounts/older_daemons.h"
 #include "core/master/http/dispatch.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {
 
 void AddRegistryRoutes(Dispatch& dispatch, Context& context,
-                       OlderDaemons& older, LoginChecks& checks);
+                       LoginChecks& checks);
 
 // A later write is durable only if the removal is.
 absl::Status EraseRegistryLogins(Context& context, const std::string& team);

@@ -7,7 +7,6 @@
 #include "core/auth/strict_json.h"
 #include "core/json/writer.h"
 #include "core/master/auth/protected_changes.h"
-#include "core/registry/records.h"
 #include "core/rights/accounts/account_view.h"
 #include "io/status_macros.h"
 
@@ -36,9 +35,7 @@ absl::Status ReadAccountRequest(const Context& context, const RouteInfo& route,
   if (!body->is_object())
     return absl::InvalidArgumentError("The body must be a JSON object");
   request.body = *body;
-  return registry::CheckRecordsWritable(
-      context.registry->state(),
-      context.registry->MembersBefore(registry::kFirstVersionWithRecords));
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -55,11 +52,11 @@ void AccountRequest::RefuseIfError(const absl::Status& status) {
                      : ErrorResponse(status));
 }
 
-void AddAccountRoute(Dispatch& dispatch, Context& context, OlderDaemons& older,
+void AddAccountRoute(Dispatch& dispatch, Context& context,
                      const RouteInfo& route,
                      std::function<absl::Status(AccountRequest&)> handle) {
   dispatch.AddRoute(
-      route, [&context, &older, route, handle = std::move(handle)](
+      route, [&context, route, handle = std::move(handle)](
                  const http::Request& given, http::Responder responder) {
         if (auto refusal = context.security->guard().Authorize(
                 given,
@@ -71,12 +68,8 @@ void AddAccountRoute(Dispatch& dispatch, Context& context, OlderDaemons& older,
         }
         const auto request =
             std::make_shared<AccountRequest>(given, std::move(responder));
-        const auto proceed = [request, handle](const absl::Status& status) {
-          request->RefuseIfError(status.ok() ? handle(*request) : status);
-        };
         const absl::Status read = ReadAccountRequest(context, route, *request);
-        if (!read.ok() || route.method == "GET") return proceed(read);
-        older.Check(proceed);
+        request->RefuseIfError(read.ok() ? handle(*request) : read);
       });
 }
 

@@ -11,7 +11,6 @@
 #include "absl/status/statusor.h"
 #include "core/http/server.h"
 #include "core/json/value.h"
-#include "core/master/accounts/older_daemons.h"
 #include "core/master/http/dispatch.h"
 #include "core/master/state/context.h"
 
@@ -36,9 +35,8 @@ struct AccountRequest : std::enable_shared_from_this<AccountRequest> {
   http::Responder responder;
 };
 
-// The route needs a login. Unless it is a GET, its outcome is in the audit log,
-// and it is refused while `older` finds a daemon.
-void AddAccountRoute(Dispatch& dispatch, Context& context, OlderDaemons& older,
+// The route needs a login. Unless it is a GET, its outcome is in the audit log.
+void AddAccountRoute(Dispatch& dispatch, Context& context,
                      const RouteInfo& route,
                      std::function<absl::Status(AccountRequest&)> handle);
 

@@ -54,11 +54,10 @@ void AgentRegistration::OnRegister(AgentConnection& connection,
   if (!pending && admission_.full()) {
     return connection.SendShutdown("There are too many agents");
   }
-  pending_[address] = {
-      .connection = connection.id(),
-      .address = address,
-      .message = message,
-      .principal = PrincipalToTie(*context_.registry, connection.principal())};
+  pending_[address] = {.connection = connection.id(),
+                       .address = address,
+                       .message = message,
+                       .principal = connection.principal()};
   if (pending) return;
   ReplaceFormerAt(address);
   Admit(address);

@@ -166,8 +166,8 @@ void AgentRemoval::MarkGone(const std::string& id, OnMarked done) {
       });
 }
 
-// The registry keeps no removed ids, and marks only ids that it lists. Replicas
-// of earlier releases must reach the same state, so that rule cannot change.
+// The registry keeps no removed ids, and marks only ids that it lists. Stored
+// logs must replay to the same state, so that rule cannot change.
 void AgentRemoval::Relist(const std::string& id) {
   registry::Operation operation;
   auto& info = *operation.mutable_mark_agent_reachable()->mutable_info();

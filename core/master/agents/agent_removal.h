@@ -24,8 +24,7 @@
 
 namespace quorate::master {
 
-// The shutdown message for an agent that was marked gone. Agents up to 3.3
-// compare it, so it must not change.
+// The shutdown message for an agent that was marked gone.
 inline constexpr char kMarkedGone[] =
     "The agent has been marked gone by an operator";
 

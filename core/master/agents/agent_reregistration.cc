@@ -72,8 +72,7 @@ void AgentReregistration::OnReregister(AgentConnection& connection,
         absl::AbortedError("the agent has registered on a newer link"));
   }
   pending_[id] = {connection.id(), connection.address(), std::move(message),
-                  connection.fingerprint(),
-                  PrincipalToTie(*context_.registry, connection.principal())};
+                  connection.fingerprint(), connection.principal()};
   if (pending) return;
   // The agent must not be marked unreachable while the write is pending.
   health_.CancelUnreachable(id);

@@ -549,7 +549,7 @@ TEST_F(AgentsTest, ALaterTaskTakesTheIdOfOneWhoseAgentIsAway) {
   master_.context().cluster.CheckInvariants();
 }
 
-// Those that an earlier release has launched, or lists, have no number.
+// Those that an earlier release has launched have no number.
 TEST_F(AgentsTest, WithoutNumbersWhatHasEndedGivesWayToTheTaskWithItsId) {
   TestAgent other(master_, "10.0.0.3");
   other.Register("cpus:2");

@@ -18,15 +18,6 @@ registry::Registry::Agent RegistryEntryOf(const RegistrationRequest& request,
   return entry;
 }
 
-std::string PrincipalToTie(const RegistryWriter& registry,
-                           const std::string& principal) {
-  constexpr uint32_t kFirstVersion = 3;
-  if (principal.empty() || !registry.state().agent_principals().empty()) {
-    return principal;
-  }
-  return registry.MembersBefore(kFirstVersion).empty() ? principal : "";
-}
-
 bool IsSameEntry(const registry::Registry::Agent& a,
                  const registry::Registry::Agent& b) {
   return a.SerializeAsString() == b.SerializeAsString();

@@ -25,13 +25,8 @@ struct RegistrationRequest {
   io::Endpoint address;
   wire::AgentMessage message;
   size_t fingerprint = 0;      // AgentConnection::fingerprint
-  std::string principal = {};  // From PrincipalToTie.
+  std::string principal = {};  // That of the agent's link.
 };
-
-// Returns the principal of an agent's link if the registry may record it, and
-// otherwise nothing: an older master would exit on reading it.
-std::string PrincipalToTie(const RegistryWriter& registry,
-                           const std::string& principal);
 
 // Fills an operation that admits or updates the agent of `entry`.
 template <typename Change>

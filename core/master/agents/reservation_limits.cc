@@ -62,13 +62,10 @@ const ReservationLimit* CurrentLimit(const Context& context,
 }
 
 bool LimitsApply(const Context& context, const std::string& principal) {
-  constexpr uint32_t kFirstVersion = 4;
   if (context.security == nullptr || principal.empty()) return false;
   const auto& acls = context.security->settings().acls();
   return acls != nullptr &&
-         !acls->AllowsEverything(auth::Action::kReserveResources, principal) &&
-         (!context.registry->state().reservation_limits().empty() ||
-          context.registry->MembersBefore(kFirstVersion).empty());
+         !acls->AllowsEverything(auth::Action::kReserveResources, principal);
 }
 
 // Reservations outlast an agent's id, so the limits of the host's earlier ids

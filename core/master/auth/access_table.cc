@@ -76,7 +76,7 @@ constexpr RouteRule kRouteRules[] = {
     {"POST", "/join/renew", kPublic},
     {"POST", "/join/recovery", kPublic},
     {"GET", "/join/authority", kPublic},
-    // It takes no input, and names only the leader and the hosts of 3.1.
+    // It takes no input, and names only the leader and hosts that cannot tell.
     {"GET", "/join/recovery", kPublic},
 
     // The secret is in the path, and Marathon checks it.

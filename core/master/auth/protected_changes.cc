@@ -2,10 +2,7 @@
 
 #include <memory>
 #include <utility>
-#include <vector>
 
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "core/client/codes.h"
 
@@ -18,23 +15,6 @@ auth::Refusal RequireLogin(const http::Request& request) {
       request.headers.Has("X-Requested-With") ? "Bearer" : "Basic",
       "Tokens and secrets need a login, and a master with --credentials; "
       "`mesos security init` sets both up");
-}
-
-// Once the registry has such an entry, no older master can be running, and one
-// that is down must not block changes.
-absl::Status CheckMastersAreUpgraded(const Context& context) {
-  constexpr uint32_t kFirstVersion = 3;
-  const registry::RegistryState& state = context.registry->state();
-  if (!state.tokens().empty() || !state.secrets().empty()) {
-    return absl::OkStatus();
-  }
-  const std::vector<std::string> others =
-      context.registry->MembersBefore(kFirstVersion);
-  if (others.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "The masters at ", absl::StrJoin(others, ", "),
-      " are down, or run a release that would exit on reading a token or a "
-      "secret; the first one needs all masters upgraded and running"));
 }
 
 http::Response ErrorResponse(const absl::Status& status) {

@@ -13,16 +13,11 @@
 
 namespace quorate::master {
 
-// The description with which every release of the command asks for a profile's
-// token.
+// The description with which the command asks for a profile's token.
 inline constexpr char kPlainLogin[] = "mesos login";
 
 // Refuses an anonymous request, even where the master's flags allow those.
 auth::Refusal RequireLogin(const http::Request& request);
-
-// FailedPrecondition if the first token or secret could end another master,
-// because a release before protocol version 3 exits when it reads one.
-absl::Status CheckMastersAreUpgraded(const Context& context);
 
 // The status code and the message of an error.
 http::Response ErrorResponse(const absl::Status& status);

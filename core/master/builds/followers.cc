@@ -121,9 +121,7 @@ void Followers::OnLaunch(const AgentPeer& agent, wire::RunTask& run) {
   add(wire::kFollowerMasters)->set_value(absl::StrJoin(urls, ","));
   add(wire::kFollowerAuthority)->set_value(authority_.trusted());
   const auto& rules = context_.accounts->rules();
-  if (rules == nullptr || !agent.authenticated() ||
-      !CheckMastersAreUpgraded(context_).ok())
-    return;
+  if (rules == nullptr || !agent.authenticated()) return;
   const std::string principal = rights::Caller(rules, {}).FollowerOf(id);
   add(wire::kFollowerPrincipal)->set_value(principal);
   // As a secret, the token is in none of the agent's records.

@@ -85,9 +85,8 @@ void ImageCopies::Tell(const io::Endpoint& master,
             response.ok() ? json::Parse(response->body) : response.status();
         if (answer.ok() && response->status == 200) return report(*answer);
         done({{keys.begin(), keys.end()},
-              !response.ok() ? std::string(response.status().message())
-              : response->status == 404
-                  ? "it runs a release that stores no images"
+              !response.ok()
+                  ? std::string(response.status().message())
                   : absl::StrCat("it answers with status ", response->status)});
       });
 }

@@ -273,7 +273,7 @@ void ImageRoutes::OnPulls(http::Request request, http::Responder responder) {
   const std::string follower = caller.FollowerOf(id);
   const registry::RegistryState& state = context_.registry->state();
   json::Value::Object answer;
-  for (const auto& [name, value] : StoredSettings(state)) {
+  for (const auto& [name, value] : registry::StoredSettings(state)) {
     if (name == "agent.docker_registry")
       answer["registry"] = json::Value(value);
     if (name == "agent.insecure_registries")

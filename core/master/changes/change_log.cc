@@ -27,7 +27,7 @@ http::Response ListChanges(const Context& context,
   }
   history::History history;
   for (const auto& [key, change] : registry::ReadRecords<RecordedChange>(
-           context.registry->state(), kChangePrefix)) {
+           context.registry->state(), registry::kChangePrefix)) {
     history.Add({change.subject(), change.kind(), change.message(),
                  change.actor(), change.host()},
                 io::WallTime(io::Duration(change.time_ns())));
@@ -40,12 +40,12 @@ http::Response ListChanges(const Context& context,
 void RecordChange(Context& context, const history::Event& event,
                   registry::Operation& write) {
   const auto earlier = registry::ReadRecords<RecordedChange>(
-      context.registry->state(), kChangePrefix);
+      context.registry->state(), registry::kChangePrefix);
   size_t count = earlier.size();
   uint64_t last = 0;
   for (const auto& [key, change] : earlier) {
     if (count-- >= kMaxRecordedChanges)
-      registry::EraseRecord(kChangePrefix + key, write);
+      registry::EraseRecord(registry::kChangePrefix + key, write);
     CHECK(absl::SimpleAtoi(key.substr(0, kNumberDigits), &last)) << key;
   }
   RecordedChange change;
@@ -57,8 +57,9 @@ void RecordChange(Context& context, const history::Event& event,
   change.set_host(event.host);
   change.set_time_ns(MakeTime(context.clock().WallNow()).nanoseconds());
   registry::PutRecord(
-      absl::StrCat(kChangePrefix, absl::Dec(last + 1, absl::kZeroPad12), " ",
-                   change.time_ns(), " ", context.environment.random().Next()),
+      absl::StrCat(registry::kChangePrefix,
+                   absl::Dec(last + 1, absl::kZeroPad12), " ", change.time_ns(),
+                   " ", context.environment.random().Next()),
       change, write);
 }
 

@@ -3,13 +3,13 @@
 #ifndef QUORATE_CORE_MASTER_CHANGES_CHANGE_RECORDS_H_
 #define QUORATE_CORE_MASTER_CHANGES_CHANGE_RECORDS_H_
 
-namespace quorate::master {
+namespace quorate::registry {
 
-// Each record is a RecordedChange. A key continues with a number, since clocks
-// differ between leaders. The time and a random part tell apart the changes
-// that are written together.
+// Each record is a master::RecordedChange. A key continues with a number, since
+// clocks differ between leaders. The time and a random part tell apart the
+// changes that are written together.
 inline constexpr char kChangePrefix[] = "change/";
 
-}  // namespace quorate::master
+}  // namespace quorate::registry
 
 #endif  // QUORATE_CORE_MASTER_CHANGES_CHANGE_RECORDS_H_

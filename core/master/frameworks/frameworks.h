@@ -73,7 +73,7 @@ class Frameworks {
   void Remove(const Framework& framework, OnDone done);
 
   // Adds a framework that an agent has reported and the registry does not know,
-  // because a master of an older release admitted it. It has as long to
+  // because it is from a backup or from the first release. It has as long to
   // subscribe as the frameworks of Start. If `info` is invalid or too large,
   // only its essential fields are kept.
   void Recover(const mesos::v1::FrameworkInfo& info);

@@ -27,7 +27,7 @@ io::Duration AgeOf(Context& context, const HostOperation& operation) {
 }
 
 // The work may have been completed, and the host put back, since a backup or
-// under a leader of version 3.1. Returns null if a new leader may resume it.
+// while no master led. Returns null if a new leader may resume it.
 const char* WhyOutdated(Context& context, const HostOperation& operation) {
   if (operation.generation() != context.term.generation())
     return "the masters were restored meanwhile; request it again";
@@ -76,8 +76,6 @@ void HostOperations::Start() {
 }
 
 void HostOperations::Add(HostOperation operation, Done done) {
-  const absl::Status writable = store_.CheckWritable();
-  if (!writable.ok()) return done(writable);
   const std::string request = operation.request().SerializeAsString();
   size_t running = 0;
   uint64_t last = 0;

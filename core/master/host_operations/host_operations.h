@@ -34,8 +34,7 @@ class HostOperations {
   void Start();
 
   // `operation` has its request, subject, host and agents. A repeated request
-  // gets the operation that runs. Errors: FailedPrecondition at kMaxRunning,
-  // and those of OperationStore::CheckWritable.
+  // gets the operation that runs. Fails with FailedPrecondition at kMaxRunning.
   void Add(HostOperation operation, Done done);
   // May be repeated. FailedPrecondition if it is too late.
   void Cancel(uint64_t number, Done done);

@@ -381,10 +381,8 @@ HostStep::Result HostStep::Direct(MarathonPoll::Action action,
   for (const auto& [id, report] : reports->by_framework) {
     RETURN_IF_ERROR(CheckPermitted(report));
     for (const std::string& note : report.notes()) {
-      // Marathon up to 3.3 sends only the words.
       Note(note.substr(0, kMaxLineBytes),
-           std::ranges::count(report.left_down(), note) > 0 ||
-               absl::StrContains(note, client::kLeftDown));
+           std::ranges::count(report.left_down(), note) > 0);
     }
     RememberApps(id, report);
     if (report.has_error())

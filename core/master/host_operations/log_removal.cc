@@ -18,7 +18,7 @@ LogRemoval::LogRemoval(Context& context, const HostAuthority& authority,
                        const std::string& ip, bool only_check,
                        log_tool::ReplicaChange::OnDone done) {
   const auto stored = registry::ReadRecord<settings::Stored>(
-      context.registry->state(), kSettingsRecord);
+      context.registry->state(), registry::kSettingsRecord);
   if (stored &&
       (stored->has_turn() || settings::RunningChange(*stored) != nullptr)) {
     done(absl::UnavailableError("waiting for the end of a change of settings"));

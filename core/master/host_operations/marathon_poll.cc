@@ -66,8 +66,8 @@ absl::StatusOr<MarathonPoll::Reports> MarathonPoll::Ask(
     if (!AnswersEvacuations(framework)) {
       return absl::UnimplementedError(
           absl::StrCat(name,
-                       " is of an earlier release, which the masters cannot "
-                       "direct; upgrade it, or use 'mesos drain'"));
+                       " is not Quorate's own, so the masters cannot direct "
+                       "it; use 'mesos drain'"));
     }
     Exchange& exchange = exchanges_[id];
     const io::Duration pause =

@@ -19,7 +19,7 @@ namespace quorate::master {
 
 // Whether the framework speaks core/wire/evacuation.
 bool AnswersEvacuations(const Framework& framework);
-// The ids of the Marathons of any release, including those that are away.
+// The ids of all Marathons, including those that are away.
 std::set<std::string> AllMarathons(const Cluster& cluster);
 
 class MarathonPoll {
@@ -35,7 +35,7 @@ class MarathonPoll {
   explicit MarathonPoll(Context& context) : context_(context) {}
 
   // Sends the request wherever it is due. Returns Unimplemented if one of the
-  // frameworks is of a release that cannot answer.
+  // frameworks is the original Marathon, which cannot answer.
   absl::StatusOr<Reports> Ask(const HostOperation& operation, Action action,
                               const std::set<std::string>& framework_ids);
   // Returns false if the report answers no request of this poll.

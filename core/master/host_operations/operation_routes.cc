@@ -169,8 +169,6 @@ HostOperations::Done Respond(const HostOperations& operations,
   return [&operations, request,
           to = std::make_shared<http::Responder>(std::move(responder))](
              const absl::StatusOr<HostOperation>& operation) {
-    if (absl::IsUnimplemented(operation.status()))
-      return to->Send(http::Response::Text(501, operation.status().message()));
     if (!operation.ok()) return to->Send(ErrorResponse(operation.status()));
     std::string body;
     json::JsonWriter writer(&body);

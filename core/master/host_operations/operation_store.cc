@@ -6,14 +6,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "core/master/state/events.h"
 
 namespace quorate::master {
 namespace {
 
 constexpr char kKeyPrefix[] = "operation/";
-constexpr uint32_t kFirstVersionWithTable = 4;
 constexpr io::Duration kWriteRetry = std::chrono::milliseconds(250);
 
 }  // namespace
@@ -50,20 +48,6 @@ std::map<uint64_t, HostOperation> ReadOperations(
 void OperationStore::Load() {
   durable_ = ReadOperations(context_.registry->state());
   if (changed_.empty()) latest_ = durable_;
-}
-
-absl::Status OperationStore::CheckWritable() const {
-  // No older master runs on a registry with such entries.
-  const registry::RegistryState& state = context_.registry->state();
-  if (!state.network().empty() || !state.hosts().empty())
-    return absl::OkStatus();
-  const std::vector<std::string> older =
-      context_.registry->MembersBefore(kFirstVersionWithTable);
-  if (older.empty()) return absl::OkStatus();
-  return absl::UnimplementedError(
-      absl::StrCat("The masters at ", absl::StrJoin(older, ", "),
-                   " are down or older than version 3.1, so no drain can be "
-                   "stored yet; use 'mesos drain'"));
 }
 
 HostOperation& OperationStore::Edit(uint64_t number) {

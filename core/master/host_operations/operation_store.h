@@ -1,9 +1,5 @@
-// Keeps the operations on hosts in the registry.
-//
-// They share its table of opaque values with the cluster network. A master of
-// version 3.1 keeps such a value and ignores it, whereas it would exit on a new
-// kind of entry. A drain therefore neither harms a rolling upgrade nor prevents
-// a downgrade, and a dead master of unknown version can be removed.
+// Keeps the operations on hosts in the registry's table of opaque values, which
+// they share with the cluster network.
 
 #ifndef QUORATE_CORE_MASTER_HOST_OPERATIONS_OPERATION_STORE_H_
 #define QUORATE_CORE_MASTER_HOST_OPERATIONS_OPERATION_STORE_H_
@@ -42,8 +38,6 @@ class OperationStore {
   explicit OperationStore(Context& context) : context_(context) {}
 
   void Load();
-  // Unimplemented if a master may be too old for the table.
-  absl::Status CheckWritable() const;
 
   // The first includes the changes that are not yet durable.
   const ByNumber& latest() const { return latest_; }

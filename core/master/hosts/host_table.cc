@@ -152,10 +152,6 @@ void HostTable::Readdress(const HostRecord& host, const std::string& ip,
         "with ",
         problems::Advice(problems::Remedy::kRemoveDeadHost, other->name()))));
   }
-  const absl::Status writable = registry::CheckRecordsWritable(
-      state(),
-      context_.registry->MembersBefore(registry::kFirstVersionWithRecords));
-  if (!writable.ok()) return done(writable);
   if (pending_.contains(host.name()) || pending_.contains(ip))
     return done(
         absl::UnavailableError("This host is being changed; try again"));

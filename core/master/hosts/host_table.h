@@ -55,6 +55,7 @@ class HostTable {
 
   bool IsConnected(const std::vector<std::string>& agent_ids) const;
   std::map<std::string, Report>& reports() { return reports_; }
+  const std::map<std::string, Report>& reports() const { return reports_; }
 
  private:
   const registry::RegistryState& state() const {

@@ -173,7 +173,8 @@ void JoinRoutes::AnswerIfDone(std::list<PortCheck>::iterator check) {
        {"cluster_network",
         Value(network == flags.end() ? "" : network->second)},
        {"address", Value(check->ip)},
-       {"settings", Value(settings::ValuesText(StoredSettings(state)))},
+       {"settings",
+        Value(settings::ValuesText(registry::StoredSettings(state)))},
        {"leader", Value(context_.options.advertise.ip)},
        {"blocked_ports", Value(std::move(blocked))}}));
   checks_.erase(check);
@@ -285,7 +286,7 @@ void JoinRoutes::Renew(const Request& request, const Value& body,
 bool JoinRoutes::MayHoldAnswers() const {
   const registry::RegistryState& state = context_.registry->state();
   const settings::Stored rollout =
-      registry::ReadRecord<settings::Stored>(state, kSettingsRecord)
+      registry::ReadRecord<settings::Stored>(state, registry::kSettingsRecord)
           .value_or(settings::Stored());
   const auto is_master = [](const auto& each) {
     return each.second.master() && !each.second.has_removed();

@@ -61,7 +61,7 @@ std::map<std::string, std::string> KeyRecipients(
 
 bool IsChangingSettings(const registry::RegistryState& state) {
   const auto stored =
-      registry::ReadRecord<settings::Stored>(state, kSettingsRecord);
+      registry::ReadRecord<settings::Stored>(state, registry::kSettingsRecord);
   return stored && settings::RunningChange(*stored) != nullptr;
 }
 
@@ -148,9 +148,6 @@ void KeyRotation::OnRenewal(const HostRecord& host, const json::Value& body,
   reports_[host.name()] = {context_.clock().Now(), version,
                            std::string(body["key_problem"].AsString().substr(
                                0, kMaxKeyProblemBytes))};
-  if (version < 0)
-    reports_[host.name()].problem =
-        "upgrade that host, and restart mesos-renew";
   AddKeyPlan(state(),
              host.master() ? hosts::HexHash(host.signing_request()) : "",
              version, answer);
@@ -197,14 +194,9 @@ absl::Status KeyRotation::CheckCanBegin() const {
   auto agents = AgentsByHost(state());
   for (const auto& [name, host] : state().hosts()) {
     if (host.has_removed() || !IsUp(host, agents[name])) continue;
-    const auto report = reports_.find(name);
-    if (report == reports_.end()) {
+    if (!reports_.contains(name)) {
       return absl::UnavailableError(absl::StrCat(
           name, " has not reported its keys; check mesos-renew there"));
-    }
-    if (report->second.version < 0) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          name, " cannot take new keys; upgrade it, and restart mesos-renew"));
     }
   }
   // The new authority must follow the newest one, which an earlier plan has.

@@ -53,7 +53,7 @@ class KeyRotation {
  private:
   struct Report {
     io::Instant time;
-    int64_t version = -1;  // Negative for a host of version 3.1.
+    int64_t version = -1;  // Negative until the host has reported one.
     std::string problem;
   };
 

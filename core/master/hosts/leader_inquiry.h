@@ -33,7 +33,7 @@ class LeaderInquiry {
   std::vector<http::Responder> callers_;
   std::list<http::ClientConnection> asked_;
   std::set<std::string> leaders_;
-  std::vector<std::string> old_hosts_;  // Their agents cannot tell.
+  std::vector<std::string> old_hosts_;  // Their answers lack the header.
   io::Timer end_;
 };
 

@@ -28,9 +28,6 @@ class RegistrarMetrics final : public RegistryWriter {
   const registry::RegistryState& state() const override {
     return registry_.state();
   }
-  std::vector<std::string> MembersWithoutMaintenance() const override {
-    return registry_.MembersWithoutMaintenance();
-  }
   std::vector<std::string> MembersBefore(uint32_t version) const override {
     return registry_.MembersBefore(version);
   }

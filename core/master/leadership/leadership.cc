@@ -119,16 +119,6 @@ uint32_t Leadership::Generation() {
                      : registrar_.log().status().generation;
 }
 
-// A master without a link has no known version. It is most likely down for its
-// upgrade.
-std::vector<std::string> Leadership::MembersWithoutMaintenance() const {
-  std::vector<std::string> addresses;
-  for (const log::LogStatus::Peer& peer : registrar_.log().status().peers) {
-    if (peer.protocol_version == 1) addresses.push_back(peer.address);
-  }
-  return addresses;
-}
-
 std::vector<std::string> Leadership::MembersBefore(uint32_t version) const {
   std::vector<std::string> addresses;
   for (const log::LogStatus::Peer& peer : registrar_.log().status().peers) {

@@ -72,9 +72,6 @@ class Leadership final : public RegistryWriter,
   void HandOver(const std::string& successor, absl::string_view reason);
 
   const LeadershipState& leadership_state() const { return leadership_state_; }
-  [[deprecated]] const LeadershipState& standing() const {
-    return leadership_state_;
-  }
   log::LogNode& log() { return registrar_.log(); }
   // The other masters that --masters or ZooKeeper names now.
   std::vector<io::Endpoint> peers() const;
@@ -92,7 +89,6 @@ class Leadership final : public RegistryWriter,
 
   void Apply(registry::Operation operation, OnApplied done) override;
   void Confirm(std::function<void()> done) override;
-  std::vector<std::string> MembersWithoutMaintenance() const override;
   std::vector<std::string> MembersBefore(uint32_t version) const override;
   const registry::RegistryState& state() const override {
     return registrar_.state();

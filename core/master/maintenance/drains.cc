@@ -36,8 +36,8 @@ absl::Status ToAnswer(const std::string& id, const absl::Status& outcome) {
 
 }  // namespace
 
-Drains::Drains(Context& context, Offers& offers, Tasks& tasks, Agents& agents)
-    : context_(context), offers_(offers), tasks_(tasks), agents_(agents) {
+Drains::Drains(Context& context, Offers& offers, Agents& agents)
+    : context_(context), offers_(offers), agents_(agents) {
   agents_.AddListener(this);
 }
 
@@ -112,8 +112,6 @@ void Drains::Reactivate(const std::string& id, OnDone done) {
 
 void Drains::Write(const std::string& id, registry::Operation operation,
                    OnDone done) {
-  const absl::Status supported = CheckMastersSupportMaintenance(context_);
-  if (!supported.ok()) return done(supported);
   const bool drains = operation.deactivate_agent().has_drain();
   writing_.insert(id);
   context_.registry->Apply(
@@ -165,7 +163,6 @@ void Drains::FollowRegistry(Agent& agent) {
 void Drains::KillAll(Agent& agent) {
   if (!agent.drain_info || !agent.connected()) return;
   const mesos::v1::DrainConfig& config = agent.drain_info->config();
-  if (!agent.Has("AGENT_DRAINING")) return tasks_.KillAllOn(agent, config);
   wire::AgentMessage message;
   *message.mutable_drain_agent()->mutable_term() = context_.term;
   *message.mutable_drain_agent()->mutable_config() = config;
@@ -182,11 +179,7 @@ void Drains::CheckProgress() {
     }
     // A disconnected agent may run tasks that the master has given up.
     if (!agent->connected() || writing_.count(agent->id) > 0) continue;
-    if (IsEmpty(*agent)) {
-      Complete(*agent);
-    } else if (!agent->Has("AGENT_DRAINING")) {
-      tasks_.ShutDownIdleExecutorsOn(*agent);
-    }
+    if (IsEmpty(*agent)) Complete(*agent);
   }
   if (draining_.empty()) return;
   progress_timer_ =

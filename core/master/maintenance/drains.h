@@ -15,13 +15,12 @@
 #include "core/master/agents/agents.h"
 #include "core/master/offers/offers.h"
 #include "core/master/state/agent_listener.h"
-#include "core/master/tasks/tasks.h"
 
 namespace quorate::master {
 
 class Drains final : public AgentListener {
  public:
-  Drains(Context& context, Offers& offers, Tasks& tasks, Agents& agents);
+  Drains(Context& context, Offers& offers, Agents& agents);
 
   // The agent may be disconnected or unreachable. `done` gets OK when the
   // change is durable; InvalidArgument if the agent is unknown or in the wrong
@@ -45,7 +44,6 @@ class Drains final : public AgentListener {
 
   Context& context_;
   Offers& offers_;
-  Tasks& tasks_;
   Agents& agents_;
   std::set<std::string> draining_;      // Ids of registered agents.
   std::multiset<std::string> writing_;  // Ids with a registry write under way.

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "core/master/hosts/host_records.h"
 
 namespace quorate::master {
@@ -48,16 +47,6 @@ MaintenanceState WithMachineMoved(MaintenanceState state,
 
 }  // namespace
 
-absl::Status CheckMastersSupportMaintenance(const Context& context) {
-  const std::vector<std::string> older =
-      context.registry->MembersWithoutMaintenance();
-  if (older.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "The masters at ", absl::StrJoin(older, ", "),
-      " run a release without maintenance and draining, and would exit on "
-      "reading this change; upgrade all masters first"));
-}
-
 Machines::Machines(Context& context, Offers& offers, Agents& agents,
                    InverseOffers& inverse_offers)
     : context_(context),
@@ -83,8 +72,6 @@ void Machines::WriteNext() {
   absl::StatusOr<MaintenanceState> after =
       changes_.front().edit(context_.registry->state().maintenance());
   if (!after.ok()) return Finish(after.status());
-  const absl::Status supported = CheckMastersSupportMaintenance(context_);
-  if (!supported.ok()) return Finish(supported);
   registry::Operation operation;
   *operation.mutable_update_maintenance() = *std::move(after);
   context_.registry->Apply(

@@ -16,10 +16,6 @@
 
 namespace quorate::master {
 
-// FailedPrecondition while a member of the log runs a release that would exit
-// on reading a registry entry about maintenance or draining.
-absl::Status CheckMastersSupportMaintenance(const Context& context);
-
 class Machines final : public AgentListener {
  public:
   Machines(Context& context, Offers& offers, Agents& agents,

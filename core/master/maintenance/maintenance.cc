@@ -101,13 +101,13 @@ http::Response ReportDrains(const Context& context, const Request& request,
 
 }  // namespace
 
-Maintenance::Maintenance(Context& context, Offers& offers, Tasks& tasks,
-                         Agents& agents, Dispatch& dispatch)
+Maintenance::Maintenance(Context& context, Offers& offers, Agents& agents,
+                         Dispatch& dispatch)
     : context_(context),
       inverse_offers_(std::make_unique<InverseOffers>(context)),
       machines_(std::make_unique<Machines>(context, offers, agents,
                                            *inverse_offers_)),
-      drains_(std::make_unique<Drains>(context, offers, tasks, agents)) {
+      drains_(std::make_unique<Drains>(context, offers, agents)) {
   AddScheduleChanges(dispatch);
   AddScheduleViews(dispatch);
   AddInverseOfferCalls(dispatch);

@@ -20,12 +20,11 @@ class Drains;
 class InverseOffers;
 class Machines;
 class Offers;
-class Tasks;
 
 class Maintenance {
  public:
   // Registers its routes and calls, and listens to `agents`.
-  Maintenance(Context& context, Offers& offers, Tasks& tasks, Agents& agents,
+  Maintenance(Context& context, Offers& offers, Agents& agents,
               Dispatch& dispatch);
   ~Maintenance();
 

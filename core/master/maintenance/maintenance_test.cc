@@ -31,7 +31,6 @@ std::string Schedule(const std::string& machines, int start = 5) {
 class MaintenanceTest : public ::testing::Test {
  protected:
   MaintenanceTest() {
-    agent_.capabilities = {"AGENT_DRAINING"};
     agent_.Register("cpus:2;mem:1024");
     framework_.info.set_checkpoint(true);
     framework_.info.set_failover_timeout(3600);
@@ -264,7 +263,6 @@ TEST_F(MaintenanceTest, ADrainSurvivesASnapshotAndAFailover) {
   EXPECT_THAT(Progress(next), HasSubstr(R"("state":"DRAINING")"));
   TestAgent agent(next, "10.0.0.2");
   agent.info = agent_.info;
-  agent.capabilities = agent_.capabilities;
   agent.Reregister();
   EXPECT_TRUE(agent.Next(Message::kDrainAgent));
   next.Run(seconds(3));
@@ -291,32 +289,6 @@ TEST_F(MaintenanceTest, MarkGoneRemovesTheAgentOnceItIsEmpty) {
   EXPECT_THAT(Progress(master_), HasSubstr(R"("state":"GONE")"));
   EXPECT_THAT(master_.registry().state().deactivations(), IsEmpty());
   EXPECT_EQ(Ask("DRAIN_AGENT"), "400 The agent has been marked gone");
-}
-
-TEST_F(MaintenanceTest, AnAgentOfTheFirstReleaseIsDrainedWithKills) {
-  agent_.capabilities.clear();
-  agent_.Break();
-  agent_.Reregister();
-  ASSERT_EQ(Ask("DRAIN_AGENT", R"("max_grace_period":{"nanos":7})"), "200 ");
-  const wire::KillTask kill = agent_.Next(Message::kKillTask)->kill_task();
-  EXPECT_EQ(kill.kill_policy().grace_period().nanoseconds(), 7);
-  // A maximum never lengthens the grace period.
-  ASSERT_EQ(Ask("DRAIN_AGENT", R"("max_grace_period":{"seconds":60})"), "200 ");
-  EXPECT_FALSE(agent_.Next(Message::kKillTask)->kill_task().has_kill_policy());
-  EndTask();
-  EXPECT_THAT(Progress(master_), HasSubstr(R"("state":"DRAINED")"));
-}
-
-TEST_F(MaintenanceTest, NothingIsWrittenThatAnOlderMasterWouldExitOn) {
-  master_.registry().SetOlderMembers({"10.0.0.9:5050"});
-  const int written = master_.registry().asked();
-  EXPECT_THAT(Ask("DRAIN_AGENT"), StartsWith("409 The masters at 10.0.0.9"));
-  EXPECT_THAT(Ask("DEACTIVATE_AGENT"), StartsWith("409 "));
-  EXPECT_THAT(Post("/maintenance/schedule", Schedule(kMachine)),
-              StartsWith("409 "));
-  EXPECT_EQ(master_.registry().asked(), written);
-  const registry::Registry snapshot = master_.registry().state().ToProto();
-  EXPECT_FALSE(snapshot.has_maintenance());
 }
 
 TEST_F(MaintenanceTest, ARefusedWriteHasNoEffect) {

@@ -92,18 +92,6 @@ absl::Status OutcomeOf(const OperationStatus& status) {
   return absl::UnavailableError(status.message());
 }
 
-// A leader of the first release would offer reserved resources to every role.
-absl::Status CheckMasters(const Context& context, const Info& info) {
-  if (!info.has_reserve() && !info.has_create()) return absl::OkStatus();
-  const std::vector<std::string> older =
-      context.registry->MembersWithoutMaintenance();
-  if (older.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "The master at ", older.front(),
-      " runs a release that ignores reservations and volumes; upgrade all "
-      "masters first"));
-}
-
 // Volumes compare equal whatever their principal, and a resized volume is built
 // from the request. This keeps a request from changing the volume's creator.
 void KeepCreator(const Agent& agent, Info& info) {
@@ -194,7 +182,6 @@ absl::Status Operations::ApplyOffered(Framework& framework, Agent& agent,
   ASSIGN_OR_RETURN(Info info, Normalized(requested));
   RETURN_IF_ERROR(ValidateForFramework(info, framework, role));
   RETURN_IF_ERROR(ValidateForAgent(info, agent, framework.id));
-  RETURN_IF_ERROR(CheckMasters(context_, info));
   if (info.has_id() && places_.count({framework.id, info.id().value()}) > 0) {
     return absl::AlreadyExistsError(
         "Another operation with this ID is pending or not acknowledged");
@@ -262,7 +249,6 @@ absl::StatusOr<std::string> Operations::StartForOperator(
   }
   RETURN_IF_ERROR(ValidatePrincipal(info, principal));
   RETURN_IF_ERROR(ValidateForAgent(info, *agent, ""));
-  RETURN_IF_ERROR(CheckMasters(context_, info));
   KeepCreator(*agent, info);
   const Conversion conversion = *ConversionOf(info);
   ASSIGN_OR_RETURN(Resources total, TotalAfter(*agent, conversion));

@@ -54,7 +54,6 @@ std::string Operation(const std::string& type, const std::string& list,
 class OperationsTest : public ::testing::Test {
  protected:
   OperationsTest() {
-    agent_.capabilities = {"AGENT_OPERATION_FEEDBACK", "RESIZE_VOLUME"};
     agent_.Register(kTotal);
     framework_.info.set_roles(0, "eng");
     framework_.info.set_checkpoint(true);
@@ -383,26 +382,6 @@ TEST_F(OperationsTest, AFrameworkReservesOnlyForItsRoleAndPrincipal) {
   Accept({reserve("eng/ci", "alice")});
   EXPECT_EQ(known().total.Reserved().count("eng/ci"), 1);
   EXPECT_EQ(known().offered.Scalar("cpus"), 3);
-}
-
-TEST_F(OperationsTest, AnAgentOfTheFirstReleaseGetsNoOperation) {
-  agent_.capabilities.clear();
-  agent_.Break();
-  agent_.Reregister();
-  framework_.Subscribe();
-  EXPECT_THAT(Refusal(Operation("RESERVE", Reserved("cpus", 1), "a")),
-              HasSubstr("upgrade the agent"));
-  EXPECT_THAT(Outcome(master_.Send(ReserveCall(Reserved("cpus", 1)))),
-              ::testing::MatchesRegex("400 .*upgrade the agent"));
-  EXPECT_FALSE(agent_.Next(Message::kApplyOperation));
-}
-
-TEST_F(OperationsTest, NothingIsReservedWhileAnOlderMasterCouldLead) {
-  master_.registry().SetOlderMembers({"10.0.0.9:5050"});
-  framework_.Subscribe();
-  EXPECT_THAT(Refusal(Operation("RESERVE", Reserved("cpus", 1), "a")),
-              HasSubstr("upgrade all masters"));
-  EXPECT_EQ(Complete(ReserveCall(Reserved("cpus", 1))), 409);
 }
 
 TEST_F(OperationsTest, FiltersDoNotHideWhatWasJustReserved) {

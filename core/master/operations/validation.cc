@@ -140,15 +140,6 @@ absl::Status ValidateForFramework(const OfferOperation& operation,
 absl::Status ValidateForAgent(const OfferOperation& operation,
                               const Agent& agent,
                               const std::string& framework_id) {
-  const bool resizes =
-      operation.has_grow_volume() || operation.has_shrink_volume();
-  const char* needed = resizes ? "RESIZE_VOLUME" : "AGENT_OPERATION_FEEDBACK";
-  if (!agent.Has(needed)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "Agent ", agent.id, " cannot apply ",
-        OfferOperation::Type_Name(operation.type()),
-        ": it lacks the capability ", needed, "; upgrade the agent"));
-  }
   for (const Resource& resource : operation.reserve().resources()) {
     for (const auto& reservation : resource.reservations()) {
       if (reservation.role().size() <= kMaxRoleBytes) continue;

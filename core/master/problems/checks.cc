@@ -7,13 +7,17 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "absl/time/time.h"
+#include "core/build/release.h"
 #include "core/json/value.h"
 #include "core/master/auth/protected_changes.h"
 #include "core/master/hosts/host_authority.h"
 #include "core/master/hosts/host_records.h"
+#include "core/master/hosts/host_table.h"
 #include "core/master/problems/cluster_backups.h"
 #include "core/master/state/events.h"
 #include "core/monitoring/certificate_expiry.h"
@@ -281,6 +285,30 @@ void AddCertificateProblems(Context& context, const HostAuthority& authority,
         agent->info.hostname(),
         {io::WallTime(io::Duration(agent->condition.certificate_end_ns())), "",
          io::WallTime(io::Duration(agent->condition.certificate_begin_ns()))});
+  }
+}
+
+// Releases 3.1 to 3.5 share a protocol version, so no handshake refuses them.
+void AddReleaseProblems(Context& context, const HostTable& table,
+                        ProblemList& out) {
+  const auto& joined = context.registry->state().hosts();
+  // A remedy continues the summary's sentence.
+  std::string remedy(absl::StripSuffix(UpgradePathAdvice(), "."));
+  remedy[0] = absl::ascii_tolower(remedy[0]);
+  for (const auto& [name, report] : table.reports()) {
+    const auto host = joined.find(name);
+    if (host == joined.end() || host->second.has_removed()) continue;
+    // Only Quorate reports here, and its early releases did not name
+    // themselves.
+    if (!report.release.empty() && !IsReleaseTooOld(report.release)) continue;
+    out.push_back(AboutHost(
+        "release_too_old", name,
+        absl::StrCat(
+            name, " runs Quorate ",
+            report.release.empty() ? "of an unknown release" : report.release,
+            ", but ", kRelease, " works beside nothing older than ",
+            kPreviousRelease),
+        remedy));
   }
 }
 

@@ -15,6 +15,7 @@
 namespace quorate::master {
 
 class HostAuthority;
+class HostTable;
 
 using ProblemList = std::vector<problems::Problem>;
 
@@ -27,6 +28,9 @@ void AddHostProblems(Context& context,
                      ProblemList& out);
 void AddCertificateProblems(Context& context, const HostAuthority& authority,
                             ProblemList& out);
+// Covers the joined hosts that run a release before the previous one.
+void AddReleaseProblems(Context& context, const HostTable& table,
+                        ProblemList& out);
 void AddTokenProblems(Context& context, ProblemList& out);
 void AddQuorumProblems(Context& context, const QuorumReport& report,
                        ProblemList& out);

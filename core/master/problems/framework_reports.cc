@@ -109,8 +109,8 @@ FrameworkReports::Survey FrameworkReports::Collect() const {
     std::string gap;
     if (!Reports(*framework)) {
       if (name != "marathon" && name != "chronos") continue;
-      gap = " is of an earlier release, which does not report its problems";
-      ++survey.older;
+      gap = " is not Quorate's own, and does not report its problems";
+      ++survey.original;
     } else if (source == sources_.end() || !source->second.current ||
                !framework->connected() ||
                now - source->second.awaited_since.value_or(now) >
@@ -145,8 +145,7 @@ problems::SecretSearch FrameworkReports::UsersOf(
     }
     for (const problems::SecretUse& use : source.report.secrets()) {
       if (use.name() != secret) continue;
-      // A framework of 3.3 does not search everywhere, so it may need any
-      // secret.
+      // A missing or unknown value must not let a secret be destroyed.
       constexpr auto kMost =
           static_cast<uint32_t>(problems::SecretNeed::kNeeded);
       const uint32_t need =

@@ -23,7 +23,9 @@ class FrameworkReports {
     // The frameworks whose problems are not all known, and a sentence for each.
     std::set<std::string> silent;
     std::vector<std::string> unknown;
-    int older = 0;  // This many of them are of a release that cannot answer.
+    // This many of them are the original Marathon or Chronos, which never
+    // answer.
+    int original = 0;
   };
   // The addresses of the instances, by the name of their program.
   using Addresses = std::map<std::string, std::set<std::string>>;

@@ -66,15 +66,6 @@ void WriteTrial(const Context& context, const http::Request& request,
   out.EndArray().EndObject();
 }
 
-// The `mesos status` of 3.3 sends only `fresh`. It gets no notices, because it
-// would take them for faults of the cluster.
-bool OmitsNotice(const http::Request& request, const problems::Entry& entry) {
-  return request.query.contains("fresh") &&
-         !request.query.contains("notices") &&
-         (entry.kind() == "certificate_expiring" ||
-          entry.kind() == "token_expiring");
-}
-
 void ListProblems(Context& context, ProblemWatch& watch,
                   const http::Request& request, http::Responder responder) {
   const auto answer =
@@ -85,11 +76,11 @@ void ListProblems(Context& context, ProblemWatch& watch,
         out.StartObject().Key("problems").StartArray();
         for (const problems::Entry& each :
              VisibleTo(context, request, watch.Listed())) {
-          if (!OmitsNotice(request, each)) problems::WriteEntry(each, out);
+          problems::WriteEntry(each, out);
         }
         out.EndArray().Key("unknown").StartArray();
         for (const std::string& each : watch.unknown()) out.String(each);
-        out.EndArray().Key("older").Int(watch.older());
+        out.EndArray().Key("older").Int(watch.original());
         WriteTrial(context, request, out);
         out.EndObject();
         to->Send(http::Response::Json(std::move(body)));

@@ -102,7 +102,7 @@ void ProblemWatch::EndRound() {
   tracker_.Update(std::move(found), survey.silent, context_.clock().Now(),
                   UnixSecondsOf(context_));
   unknown_ = std::move(survey.unknown);
-  older_ = survey.older;
+  original_ = survey.original;
   if (const size_t missing = context_.cluster.recovered_agents().size())
     unknown_.push_back(absl::StrCat(
         missing,
@@ -124,10 +124,6 @@ void ProblemWatch::Announce() {
   const problems::Tracker::Changes changes =
       tracker_.Due(context_.clock().Now());
   if (changes.began.empty() && changes.ended.empty()) return;
-  // Such a cluster has no webhook, and may return to a release without records.
-  const registry::RegistryState& state = context_.registry->state();
-  if (state.network().empty() && state.hosts().empty())
-    return tracker_.Commit(changes, context_.clock().Now());
   registry::Operation write;
   for (const problems::Entry& each : changes.began)
     registry::PutRecord(kProblemPrefix + each.id(), each, write);

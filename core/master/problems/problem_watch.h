@@ -36,9 +36,9 @@ class ProblemWatch {
                  std::function<void(const problems::SecretSearch&)> done);
 
   std::vector<problems::Entry> Listed() const { return tracker_.Listed(); }
-  // Says what the list may lack. See FrameworkReports::Survey for `older`.
+  // Says what the list may lack. See FrameworkReports::Survey for `original`.
   const std::vector<std::string>& unknown() const { return unknown_; }
-  int older() const { return older_; }
+  int original() const { return original_; }
   const FrameworkReports& reports() const { return reports_; }
   Webhooks& webhooks() { return webhooks_; }
 
@@ -55,7 +55,7 @@ class ProblemWatch {
   Webhooks webhooks_{context_, tracker_};
   std::vector<std::string> unknown_ = {
       "the leading master has not finished its first check"};
-  int older_ = 0;
+  int original_ = 0;
   bool started_ = false;
   bool in_round_ = false;
   bool storing_ = false;

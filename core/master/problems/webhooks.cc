@@ -82,9 +82,7 @@ absl::Status Webhooks::CheckAddable(const std::string& name) const {
         absl::StrCat("A cluster may have ", kMaxReceivers,
                      " webhooks; see 'mesos alerts remove'"));
   }
-  return registry::CheckRecordsWritable(
-      context_.registry->state(),
-      context_.registry->MembersBefore(registry::kFirstVersionWithRecords));
+  return absl::OkStatus();
 }
 
 void Webhooks::Add(const Request& request, const Done& done) {

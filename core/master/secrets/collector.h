@@ -14,9 +14,7 @@
 
 namespace quorate::master {
 
-// Ends the `updater` of an automatic secret. A master of 3.3 would exit on a
-// new field, but replicates this one, and drops the mark when it stores a
-// value.
+// Ends the `updater` of an automatic secret. The mark is stored.
 inline constexpr char kAutomaticMark[] = ": automatic";
 
 inline bool IsAutomaticSecret(const registry::Registry::Secret& secret) {

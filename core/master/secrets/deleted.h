@@ -1,7 +1,7 @@
 // The value of a deleted or replaced secret stays in the registry for a time,
-// as "NAME VERSION (deleted)". No task can refer to such a name, so masters of
-// earlier releases replicate it, but never deliver it. Its `updated` and
-// `updater` describe the deletion or the replacement.
+// as "NAME VERSION (deleted)". No task can refer to such a name, so it is never
+// delivered. Its `updated` and `updater` describe the deletion or the
+// replacement.
 
 #ifndef QUORATE_CORE_MASTER_SECRETS_DELETED_H_
 #define QUORATE_CORE_MASTER_SECRETS_DELETED_H_

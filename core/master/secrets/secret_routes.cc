@@ -178,7 +178,6 @@ absl::Status SecretRoutes::CheckStorable(const Keyring::Secret& added,
     return absl::OutOfRangeError(absl::StrCat(
         "A secret may have ", auth::kMaxStoredSecretBytes >> 10, " KiB"));
   }
-  RETURN_IF_ERROR(CheckMastersAreUpgraded(context_));
   const std::string& name = added.name();
   const std::string team = name.substr(0, name.find('/'));
   Amount all, own;
@@ -324,7 +323,6 @@ void SecretRoutes::DeleteNow(const Request& request, Responder responder) {
     for (const auto& [version, kept] : KeptValuesOf(name))
       names.push_back(kept);
   }
-  // Even a deletion of nothing would be an entry that older masters exit on.
   if (names.empty() && !secrets.contains(name)) {
     return responder.Send(Response::Text(
         404, "No secret has this name; `mesos secret list` shows the names"));

@@ -64,7 +64,7 @@ void ClusterSettings::Start() {
   survey_.elected = survey_.stored_at = context_.clock().Now();
   const hosts::Files& shared = authority_.shared().files;
   if (const auto stored = registry::ReadRecord<settings::Stored>(
-          context_.registry->state(), kSettingsRecord)) {
+          context_.registry->state(), registry::kSettingsRecord)) {
     stored_ = *stored;
   } else if (shared.contains(settings::kFirstValuesFile)) {
     stored_.set_values(shared.at(settings::kFirstValuesFile));
@@ -87,7 +87,7 @@ void ClusterSettings::Tick() {
   marathon_urls_ = MarathonUrls();
   if (writing_ || ForgetRemovedHosts()) return;
   if (stored_.has_values() &&
-      !context_.registry->state().network().contains(kSettingsRecord))
+      !context_.registry->state().network().contains(registry::kSettingsRecord))
     return Store(stored_);
   if (const auto next = settings::NextStep(
           stored_, survey_, context_.environment.random().Next() | 1))
@@ -168,7 +168,7 @@ void ClusterSettings::Begin(settings::Change change, const Done& done) {
 
 void ClusterSettings::Store(const settings::Stored& next,
                             registry::Operation write, const Done& done) {
-  registry::PutRecord(kSettingsRecord, next, write);
+  registry::PutRecord(registry::kSettingsRecord, next, write);
   RecordStep(context_, stored_, next, write);
   writing_ = true;
   context_.registry->Apply(std::move(write),
@@ -218,10 +218,9 @@ void ClusterSettings::OnRenewal(const HostRecord& host, const json::Value& body,
   answer["marathons"] = json::Value(marathon_urls_);
   settings::HostState& state = survey_.hosts[host.name()];
   state.is_master = host.master();
-  state.is_old = !body["settings"].is_string();
+  if (!body["settings"].is_string()) return;
   std::string bytes;
   settings::Report report;
-  if (state.is_old) return;
   if (!absl::Base64Unescape(body["settings"].AsString(), &bytes) ||
       bytes.size() > kMaxReportBytes || !report.ParseFromString(bytes)) {
     LOG(WARNING) << "the settings report of " << host.name()

@@ -8,20 +8,14 @@
 
 namespace quorate::master {
 
-settings::Values StoredSettings(const registry::RegistryState& state) {
-  const auto stored =
-      registry::ReadRecord<settings::Stored>(state, kSettingsRecord);
-  return settings::ParseValues(stored ? stored->values() : "");
-}
-
 uint16_t MarathonPortOf(const registry::RegistryState& state) {
-  return settings::MarathonPort(StoredSettings(state));
+  return settings::MarathonPort(registry::StoredSettings(state));
 }
 
 std::set<uint16_t> MarathonPortsOf(const registry::RegistryState& state) {
   std::set<uint16_t> ports = {MarathonPortOf(state)};
   const auto stored =
-      registry::ReadRecord<settings::Stored>(state, kSettingsRecord);
+      registry::ReadRecord<settings::Stored>(state, registry::kSettingsRecord);
   if (stored && stored->changes_size() > 0) {
     const settings::Change& last = *stored->changes().rbegin();
     if (last.has_values())

@@ -8,15 +8,13 @@
 #include <string>
 
 #include "core/master/state/context.h"
+#include "core/registry/stored_settings.h"
 #include "core/settings/values.h"
 
 namespace quorate::master {
 
-inline constexpr char kSettingsRecord[] = "setting/state";
 inline constexpr char kLabelsPrefix[] = "label/";  // A host's name follows.
 
-// Without a change that is under way.
-settings::Values StoredSettings(const registry::RegistryState& state);
 uint16_t MarathonPortOf(const registry::RegistryState& state);
 // Includes the port to which Marathon is moving.
 std::set<uint16_t> MarathonPortsOf(const registry::RegistryState& state);

@@ -27,11 +27,6 @@ std::string Agent::pid() const {
   return absl::StrCat("slave(1)@", address.ToString());
 }
 
-bool Agent::Has(absl::string_view capability) const {
-  return std::find(capabilities.begin(), capabilities.end(), capability) !=
-         capabilities.end();
-}
-
 void Task::ToProto(mesos::v1::Task* out) const {
   info.Unpack(out);
   out->clear_resources();

@@ -187,8 +187,6 @@ struct Agent {
   // Set while the agent reports that it has no space for launches.
   std::optional<wire::FullDisk> full_disk;
 
-  bool Has(absl::string_view capability) const;
-
   // What the agent's last pong said, and how far its clock was ahead then.
   wire::HostCondition condition;
   io::Duration clock_offset{};

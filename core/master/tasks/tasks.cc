@@ -27,9 +27,6 @@ using mesos::v1::TaskStatus;
 using mesos::v1::scheduler::Call;
 using mesos::v1::scheduler::Event;
 
-// What executors give a task without a kill policy.
-constexpr io::Duration kDefaultGracePeriod = std::chrono::seconds(3);
-
 // Fills in what the master keeps of `info`, except for the ids and resources.
 // `record` is a LocalMessage, and borrows from `info`.
 void Describe(const TaskInfo& info, mesos::v1::Task& record) {
@@ -126,8 +123,8 @@ Task ListedTask(const Framework& framework, const Agent& agent,
 }
 
 // True if the framework has since launched another task with this id. `last` is
-// its active task with that id, or null. Agents and masters of earlier releases
-// do not number launches, and then the result is false.
+// its active task with that id, or null. A task that an earlier release
+// launched has no number, and then the result is false.
 bool IsSuperseded(const Framework& framework, const std::string& id,
                   const Task* last, const wire::Launch& launch) {
   if (launch.number() == 0) return false;
@@ -268,41 +265,6 @@ void Tasks::Kill(Framework& framework, const Call::Kill& call) {
     return;
   }
   SendKill(agent, framework.id, id, call.kill_policy());
-}
-
-void Tasks::KillAllOn(Agent& agent, const mesos::v1::DrainConfig& config) {
-  for (const auto& [framework_id, ids] : agent.tasks) {
-    const Framework& framework = *context_.cluster.FindFramework(framework_id);
-    for (const std::string& id : ids) {
-      mesos::v1::Task task;
-      framework.tasks.at(id).info.Unpack(&task);
-      if (IsTerminal(task.state())) continue;
-      const int64_t grace =
-          task.kill_policy().has_grace_period()
-              ? task.kill_policy().grace_period().nanoseconds()
-              : kDefaultGracePeriod.count();
-      mesos::v1::KillPolicy policy;
-      if (config.has_max_grace_period() &&
-          config.max_grace_period().nanoseconds() < grace) {
-        *policy.mutable_grace_period() = config.max_grace_period();
-      }
-      SendKill(agent, framework_id, id, policy);
-    }
-  }
-}
-
-void Tasks::ShutDownIdleExecutorsOn(Agent& agent) {
-  for (const auto& [framework_id, executors] : agent.executors) {
-    if (agent.tasks.count(framework_id) > 0) continue;
-    for (const auto& [id, executor] : executors) {
-      wire::AgentMessage message;
-      wire::ShutdownExecutor& shutdown = *message.mutable_shutdown_executor();
-      *shutdown.mutable_term() = context_.term;
-      shutdown.mutable_framework_id()->set_value(framework_id);
-      shutdown.mutable_executor_id()->set_value(id);
-      agent.peer->Send(message);
-    }
-  }
 }
 
 void Tasks::SendKill(Agent& agent, const std::string& framework_id,

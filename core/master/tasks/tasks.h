@@ -64,10 +64,6 @@ class Tasks {
   // Completes the unreachable tasks of the agent, which will not come back.
   void GiveUpUnreachable(const std::string& agent_id, const Loss& loss);
 
-  // These two drain a connected agent that cannot drain itself.
-  void KillAllOn(Agent& agent, const mesos::v1::DrainConfig& config);
-  void ShutDownIdleExecutorsOn(Agent& agent);
-
   // Marks all tasks of a removed framework as killed, without sending updates.
   void EndAll(Framework& framework);
 

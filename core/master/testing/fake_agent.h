@@ -41,7 +41,6 @@ class FakeAgentState {
   mesos::v1::AgentInfo info;
   // The frameworks, executors and tasks that a reregistration reports.
   wire::ReregisterAgent listing;
-  // Empty by default, like those of an agent of the first release.
   std::vector<std::string> capabilities;
 
  private:

@@ -168,7 +168,7 @@ Harness::Harness(MasterOptions options, const registry::RegistryState& registry,
             return MakeQuorumReport(log_, leadership_state_, context_.info);
           },
           nullptr, scheduler_api_, operator_api_, files_),
-      maintenance_(context_, offers_, tasks_, agents_, endpoints_) {
+      maintenance_(context_, offers_, agents_, endpoints_) {
   AddOperationApi(endpoints_, context_, operations_);
   AddWhyRoute(endpoints_, context_, offers_);
   registry_.mutable_state() = registry;

@@ -83,12 +83,6 @@ class FakeRegistry final : public RegistryWriter {
   void Depose() { deposed_ = true; }
   // Stores a wrong name with every further framework update.
   void Distort() { distorted_ = true; }
-  std::vector<std::string> MembersWithoutMaintenance() const override {
-    return older_members_;
-  }
-  void SetOlderMembers(std::vector<std::string> addresses) {
-    older_members_ = std::move(addresses);
-  }
   // The number of calls of Apply() so far.
   int asked() const { return asked_; }
 
@@ -107,7 +101,6 @@ class FakeRegistry final : public RegistryWriter {
   bool distorted_ = false;
   bool deposed_ = false;
   int asked_ = 0;
-  std::vector<std::string> older_members_;
   std::deque<Pending> pending_;
   io::Timer timer_;
 };
@@ -141,7 +134,6 @@ class Harness {
 
   Context& context() { return context_; }
   LeadershipState& leadership_state() { return leadership_state_; }
-  [[deprecated]] LeadershipState& standing() { return leadership_state_; }
   // Initially the status of a one-member log that this master leads.
   log::LogStatus& log() { return log_; }
   FakeRegistry& registry() { return registry_; }

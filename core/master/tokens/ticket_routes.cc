@@ -17,7 +17,7 @@ using http::Request;
 using http::Responder;
 using http::Response;
 
-// To a client, 404 means that the master predates these routes.
+// To a client, 404 means that the master lacks these routes, as Mesos' does.
 constexpr int kNoSuchObject = 410;
 
 std::string QueryValue(const Request& request, const char* key) {
@@ -34,21 +34,16 @@ void SendTicket(Context& context, const std::string& agent_id,
                        "The agent is not registered with the leading master; "
                        "if it is restarting, try again"));
   }
-  TicketIssuer& issuer = context.tokens->tickets();
-  const auto send =
-      [shared = std::make_shared<Responder>(std::move(responder)),
-       address = agent->address.ToString(), container = ticket.container,
-       use_login = !issuer.replaces_logins()](const std::string& text) {
-        std::string body;
-        json::JsonWriter out(&body);
-        out.StartObject().Key("ticket").String(text);
-        out.Key("use_login").Bool(use_login).Key("agent").String(address);
-        out.Key("container").String(container).EndObject();
-        Response response = Response::Json(std::move(body));
-        response.headers.Set("Cache-Control", "no-store");
-        shared->Send(std::move(response));
-      };
-  issuer.Issue(agent_id, ticket, send);
+  const TicketIssuer& issuer = context.tokens->tickets();
+  std::string body;
+  json::JsonWriter out(&body);
+  out.StartObject().Key("ticket").String(issuer.Issue(agent_id, ticket));
+  out.Key("use_login").Bool(!issuer.replaces_logins());
+  out.Key("agent").String(agent->address.ToString());
+  out.Key("container").String(ticket.container).EndObject();
+  Response response = Response::Json(std::move(body));
+  response.headers.Set("Cache-Control", "no-store");
+  responder.Send(std::move(response));
 }
 
 // Null unless exactly one framework matches the request.
@@ -111,15 +106,10 @@ std::variant<ExecGrant, Response> AdmitExec(Context& context,
   const std::string& agent_id = task.agent_id().value();
   if (teams.Lists(ticket.principal)) {
     InheritNetworks(context.cluster, task);
-    absl::Status allowed =
+    const absl::Status allowed =
         framework == nullptr
             ? teams.CheckOwner(ticket.principal, QueryValue(request, "task_id"))
             : teams.CheckExec(ticket.principal, task, framework->info);
-    if (allowed.ok() && context.tokens->tickets().PredatesTickets(agent_id)) {
-      allowed = absl::PermissionDeniedError(
-          "The task's agent runs a release that does not apply the rights of "
-          "teams; upgrade it");
-    }
     const std::string& user = framework != nullptr && task.user().empty()
                                   ? framework->info.user()
                                   : task.user();

@@ -161,28 +161,24 @@ void TokenPublisher::Subscribe(const Agent& agent) {
   });
 }
 
-void TokenPublisher::Subscribe(Reader reader, http::Responder responder) {
+void TokenPublisher::Subscribe(std::string principal,
+                               http::Responder responder) {
   context_.registry->Confirm(
-      [this, reader = std::move(reader),
+      [this, principal = std::move(principal),
        shared = std::make_shared<http::Responder>(std::move(responder))] {
-        AddStream(reader, *shared);
+        AddStream(principal, *shared);
       });
 }
 
-std::vector<TokenPublisher::Reader> TokenPublisher::readers() const {
-  return {streams_.begin(), streams_.end()};
-}
-
-void TokenPublisher::AddStream(const Reader& reader,
+void TokenPublisher::AddStream(const std::string& principal,
                                http::Responder& responder) {
-  const std::string& principal = reader.principal;
   const auto same = [&](const auto& it) { return it.principal == principal; };
   if (std::ranges::count_if(streams_, same) == kMaxStreamsPerPrincipal) {
     streams_.erase(std::ranges::find_if(streams_, same));
   }
   const auto added = streams_.insert(
       streams_.end(),
-      {reader,
+      {principal,
        responder.StartStream(200, {{"Content-Type", "application/recordio"}})});
   added->stream->OnClosed([this, added] { streams_.erase(added); });
   added->stream->Write(RecordOf(CompleteList(AccountsFor(principal))));

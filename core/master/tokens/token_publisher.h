@@ -13,7 +13,6 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "core/http/server.h"
 #include "core/master/state/context.h"
@@ -40,20 +39,14 @@ class TokenPublisher {
   http::Responder WithHeadStart(http::Responder responder);
 
   void Subscribe(const Agent& agent);
-  // The client that reads a stream of tokens.
-  struct Reader {
-    std::string principal;
-    std::string ip;
-    bool takes_accounts = false;  // Version 3.1 does not.
-  };
-  void Subscribe(Reader reader, http::Responder responder);
-  std::vector<Reader> readers() const;
+  void Subscribe(std::string principal, http::Responder responder);
 
   TicketIssuer& tickets() { return tickets_; }
 
  private:
   class HeadStartSink;
-  struct Subscription : Reader {
+  struct Subscription {
+    std::string principal;
     std::unique_ptr<http::Stream> stream;
   };
 
@@ -64,7 +57,7 @@ class TokenPublisher {
   // Returns whether the accounts have changed.
   bool TakeAccounts();
   const std::string& AccountsFor(const std::string& principal) const;
-  void AddStream(const Reader& reader, http::Responder& responder);
+  void AddStream(const std::string& principal, http::Responder& responder);
 
   Context& context_;
   const std::function<void()> on_confirmed_;

@@ -139,8 +139,7 @@ TokenRoutes::TokenRoutes(Context& context, Dispatch& dispatch,
       {"GET", "/token-hashes", Scope::kLeader,
        "Streams the hashes of the access tokens to Marathon and Chronos."},
       [this](const Request& request, Responder responder) {
-        publisher_.Subscribe({request.principal.value_or(""), request.peer.ip,
-                              request.query.contains("accounts")},
+        publisher_.Subscribe(request.principal.value_or(""),
                              std::move(responder));
       });
 }
@@ -245,8 +244,7 @@ void TokenRoutes::Create(const Request& request, Responder responder) {
           request, TokenIntent(request, "CREATE_TOKEN", *token), responder)) {
     return responder.Send(*std::move(refusal));
   }
-  absl::Status allowed = CheckMastersAreUpgraded(context_);
-  if (allowed.ok()) allowed = MakeRoom(*token);
+  const absl::Status allowed = MakeRoom(*token);
   if (!allowed.ok()) return responder.Send(ErrorResponse(allowed));
 
   std::string body;

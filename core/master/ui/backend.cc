@@ -190,16 +190,13 @@ class Backend::Core {
       return proxy_->Forward(agent->address, path, request,
                              std::move(responder));
     }
-    context_.tokens->tickets().Issue(
-        agent->id, {request.principal.value_or(""), PurposeOf(path)},
-        [this, address = agent->address, path, passed = request,
-         shared = std::make_shared<Responder>(std::move(responder))](
-            const std::string& ticket) mutable {
-          passed.headers.Remove("Authorization");
-          if (!ticket.empty())
-            passed.headers.Set("Authorization", "Bearer " + ticket);
-          proxy_->Forward(address, path, passed, std::move(*shared));
-        });
+    const std::string ticket = context_.tokens->tickets().Issue(
+        agent->id, {request.principal.value_or(""), PurposeOf(path)});
+    Request passed = request;
+    passed.headers.Remove("Authorization");
+    if (!ticket.empty())
+      passed.headers.Set("Authorization", "Bearer " + ticket);
+    proxy_->Forward(agent->address, path, passed, std::move(responder));
   }
 
   Context& context_;

@@ -194,13 +194,9 @@ class Terminals {
       return responder.Send(*std::move(refusal));
     }
     const ExecGrant& grant = std::get<ExecGrant>(admitted);
-    context_.tokens->tickets().Issue(
-        grant.agent_id, grant.ticket,
-        [this, request, grant,
-         shared = std::make_shared<Responder>(std::move(responder))](
-            const std::string& ticket) {
-          Start(request, grant, ticket, std::move(*shared));
-        });
+    Start(request, grant,
+          context_.tokens->tickets().Issue(grant.agent_id, grant.ticket),
+          std::move(responder));
   }
 
   void Input(const Request& request, Responder responder) {
@@ -271,12 +267,9 @@ class Terminals {
     if (const auto* refusal = std::get_if<Response>(&admitted))
       return entry.terminal->End(absl::PermissionDeniedError(refusal->body));
     const auto& [agent_id, wanted] = std::get<ExecGrant>(admitted);
-    context_.tokens->tickets().Issue(
-        agent_id, wanted, [this, id](const std::string& ticket) {
-          const auto found = open_.find(id);
-          if (found != open_.end() && !ticket.empty())
-            found->second.terminal->Prolong("Bearer " + ticket);
-        });
+    const std::string ticket =
+        context_.tokens->tickets().Issue(agent_id, wanted);
+    if (!ticket.empty()) entry.terminal->Prolong("Bearer " + ticket);
   }
 
   Context& context_;

@@ -1,17 +1,14 @@
 """Stored users, teams and registry logins, and the sessions of the web UI."""
 import concurrent.futures
 import contextlib
-import http.server
 import json
-import ssl
-import threading
 import time
 import unittest
 
 from prod.e2e.harness.harness import HOST, await_true, free_base_port
 from prod.e2e.security.secured_cluster import (
     GUEST, VIEWER, SecuredClusterTest, basic, edit_json)
-from prod.local import cluster, http_client
+from prod.local import http_client
 
 
 def bearer(answer):
@@ -123,51 +120,6 @@ class AccountsTest(SecuredClusterTest):
         self.assertEqual(status, 200)
         self.assertLess(seconds, max(each for _, each in answers) / 2)
 
-    def test_a_framework_of_3_1_blocks_changes(self):
-        self.add("joe")
-        own = (self.files / "marathon/secret").read_text().strip()
-        for caller, blocks in (GUEST, False), (basic("marathon", own), True):
-            connection = self.connect(self.master)
-            stream = http_client.send(
-                connection, "GET", "/token-hashes", None, caller)
-            self.assertEqual(stream.status, 200)
-            answer = self.mesos("user passwd joe", status=int(blocks))
-        self.assertIn(f"{HOST} (marathon)", answer)
-        self.assertIn("Nothing has changed",
-                      self.mesos("user remove joe", status=1))
-        await_true("it is a problem", lambda: "users_ignored" in self.ask(
-            self.master, "/ui/problems", self.admin).text)
-        connection.close()
-        self.mesos("user remove joe")
-
-    def test_a_master_of_3_1_blocks_changes(self):
-        class Older(http.server.BaseHTTPRequestHandler):
-            def do_GET(self):
-                self.send_error(404)
-
-        self.add("kim")
-        standby = (self.cluster.await_leader() + 1) % 3
-        self.cluster.masters[standby].stop(10)
-        port = self.layout.master_port(standby)
-        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        tls.load_cert_chain(self.files / f"master/{HOST}.pem",
-                            self.files / f"master/{HOST}.key")
-        with http.server.ThreadingHTTPServer((HOST, port), Older) as older:
-            older.socket = tls.wrap_socket(older.socket, server_side=True,
-                                           do_handshake_on_connect=False)
-            older.handle_error = lambda *_: None  # It speaks no log protocol.
-            threading.Thread(target=older.serve_forever, daemon=True).start()
-            try:
-                self.assertIn(f"{HOST} (master)",
-                              self.mesos("user remove kim", status=1))
-            finally:
-                older.shutdown()
-        self.assertIn("(master)", self.mesos("user remove kim", status=1))
-        self.cluster.start_master(standby)
-        await_true("it listens", lambda: not cluster.port_is_free(port))
-        self.await_status(self.admin, 200)
-        self.mesos("user remove kim")
-
     def test_sessions(self):
         dan = basic(*self.add("dan"))
         self.await_status(dan, 200)
@@ -235,9 +187,9 @@ class AccountsTest(SecuredClusterTest):
         fay = self.add("fay", "--team=pay")
         line = f"registry login {closed} --username=robot --team=pay"
         self.assertRegex(self.mesos(line, status=1, stdin="pw", **login(*fay)),
-                         "not stored.*no_check")
+                         "not stored.*no-check")
         self.assertNotIn(closed, self.mesos("registry list"))
-        self.mesos(line + " --no_check", stdin="pw", **login(*fay))
+        self.mesos(line + " --no-check", stdin="pw", **login(*fay))
         self.assertRegex(self.mesos("registry list"), closed + " +pay +robot")
         self.assertNotIn(closed, self.mesos("secret list") + self.ask(
             self.master, "/ui/registries", VIEWER).text)

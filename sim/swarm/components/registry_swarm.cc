@@ -6,8 +6,7 @@
 //   the leader and has its state, and snapshots keep the log short;
 // * a registrar that is no member follows the log, and is told that it cannot
 //   lead;
-// * records are read as they were written, and wait for older masters only
-//   while those could not read them;
+// * records are read as they were written;
 // * a leader that is cut off answers within its timeout.
 
 #include <map>
@@ -211,7 +210,6 @@ class RegistrySwarm {
   void Run() {
     run_.world.RunFor(3s);
     AwaitOrder("the registry forms");
-    ExpectRecordsWritable(/*beside_older=*/false);
     swarm_.Recurring("operations", [this](auto& random) { Submit(random); });
     swarm_.Recurring("rivals", [this](io::Random& random) {
       AnyHost(random).Run<RegistrarProgram>([](auto& it) { it.Recover(); });
@@ -304,15 +302,6 @@ class RegistrySwarm {
     AwaitOrder("a restarted registrar agrees");
   }
 
-  void ExpectRecordsWritable(bool beside_older) {
-    if (run_.world.failure()) return;
-    const registry::RegistryState& state = Leader()->registrar().state();
-    if (!registry::CheckRecordsWritable(state, {}).ok() ||
-        registry::CheckRecordsWritable(state, {"older"}).ok() != beside_older) {
-      run_.world.Fail("it is misjudged whether records may be written");
-    }
-  }
-
   void ApplyEverywhere(const registry::Operation& operation) {
     for (ProgramHost* host : hosts_)
       host->Run<RegistrarProgram>([=](auto& it) { it.Apply(operation); });
@@ -346,7 +335,6 @@ class RegistrySwarm {
       found[name] = record.value();
     }
     if (found != expected) run_.world.Fail("other records are read");
-    ExpectRecordsWritable(/*beside_older=*/true);
   }
 
   void CutOffLeader() {

@@ -97,7 +97,7 @@ DatedLines RecordedEvents(const registry::RegistryState& state) {
   DatedLines events;
   for (const auto& [key, change] :
        registry::ReadRecords<master::RecordedChange>(state,
-                                                     master::kChangePrefix)) {
+                                                     registry::kChangePrefix)) {
     events.emplace(absl::FromUnixNanos(change.time_ns()),
                    EventText({change.subject(), change.kind(), change.message(),
                               change.actor()}));

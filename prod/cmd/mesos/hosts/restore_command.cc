@@ -19,9 +19,9 @@
 #include "core/cli/restore/old_masters.h"
 #include "core/cli/restore/restored_parts.h"
 #include "core/cli/restore/trial_keys.h"
-#include "core/master/settings/stored.h"
 #include "core/problems/problems.pb.h"
 #include "core/registry/records.h"
+#include "core/registry/stored_settings.h"
 #include "core/store/backup_file.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/backup_command.h"
@@ -326,7 +326,7 @@ hosts::SharedFiles KeysToRestore(Session& session, const OpenedBackup& opened,
 // An empty `network` stands for that of the backup.
 void RestoreFounded(Session& session, OpenedBackup& opened, NewHostFlags flags,
                     std::string network) {
-  flags.settings = master::StoredSettings(opened.registry.state);
+  flags.settings = registry::StoredSettings(opened.registry.state);
   store::State keys =
       session.Check(store::DecodeBackup(kKeysPart, opened.parts[kKeysPart]));
   const UniqueFd lock = session.Check(LockHost());
