@@ -75,6 +75,61 @@ SCENARIO(SharedPaths, NoChangeStartsASecondWriter) {
   EXPECT_SOON(s.starts() == 2 && s.c.Count("/shop/a") == 1, 3min);
 }
 
+// The deployment is refused until the former service is stopped.
+SCENARIO(SharedPaths, ARenamedServiceWaitsForItsFormerTask) {
+  WriterSetup s(world);
+  sim::AgentNode& host = s.StartAlone();
+  host.Pause();
+  s.Write(s.Service("b", absl::StrCat(kRowsMount, ", environment: [ALONE=1]")));
+  s.Expect("deploy /shop --remove-orphans", 1, "'mesos stop /shop/a' first");
+  s.Expect("stop /shop/a --detach");
+  s.Expect("deploy /shop --remove-orphans --force --detach");
+  world.RunFor(2min);
+  s.Expect("why /shop/b", 0, host.id() + " --mark_gone --now");
+  host.Resume();
+  EXPECT_SOON(s.c.Count("/shop/b") == 1, 2min);
+}
+
+SCENARIO(SharedPaths, AnotherProjectWaitsOnlyForAStoppedWriter) {
+  WriterSetup s(world);
+  sim::AgentNode& host = s.Start(kRowsMount);
+  const std::string remedy = "drain " + host.id() + " --mark_gone --now";
+  s.mesos.files["/blog/compose.yaml"] =
+      "services:\n" + s.Service("b", kRowsMount);
+  s.Expect("deploy /blog");
+  s.Expect("stop /blog/b");
+  host.PowerOff();
+  s.Expect("stop /shop/a --detach");
+  s.Expect("deploy /blog --detach");
+  world.RunFor(2min);
+  EXPECT_NOW(s.c.Count("/blog/b") == 0);
+  s.Expect("why /blog/b", 0, remedy);
+  s.Expect(remedy);
+  EXPECT_SOON(s.c.Count("/blog/b") == 1, 30s);
+}
+
+// The master prunes the unreachable agent, and then reports TASK_UNKNOWN.
+SCENARIO(SharedPaths, AWriterIsAwaitedAfterItsAgentIsForgotten) {
+  WriterSetup s(world);
+  for (sim::MasterNode* master : s.c.cluster.masters()) {
+    master->ChangeFlags([](master::MasterOptions& flags) {
+      flags.registry_gc_interval = flags.registry_max_agent_age = 1min;
+    });
+    master->Kill();
+    master->Restart();
+  }
+  world.RunFor(2min);
+  sim::AgentNode& host = s.StartAlone();
+  const std::string remedy = "drain " + host.id() + " --mark_gone --now";
+  host.Pause();
+  world.RunFor(15min);
+  EXPECT_NOW(s.starts() == 1);
+  s.Expect("why /shop/a", 0, remedy);
+  host.PowerOff();
+  s.Expect(remedy);
+  EXPECT_SOON(s.c.Count("/shop/a") == 1, 30s);
+}
+
 SCENARIO(SharedPaths, AFileThatAllowsTwoWritersEndsTheWait) {
   WriterSetup s(world);
   s.Start(kRowsMount).PowerOff();

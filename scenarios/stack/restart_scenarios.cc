@@ -11,9 +11,9 @@
 #include "absl/strings/str_join.h"
 #include "core/json/copy.h"
 #include "scenarios/scenario.h"
+#include "scenarios/stack/kiosk_site.h"
 #include "sim/containers/containers.h"
 #include "sim/containers/script.h"
-#include "sim/disk/process_disk.h"
 #include "sim/stack/kiosk.h"
 #include "sim/stack/stack_swarm.h"
 #include "sim/volume_tasks/volume_tasks.h"
@@ -23,60 +23,6 @@ namespace {
 
 using sim::stack::Instance;
 using sim::stack::Kiosk;
-
-// Scripts test for files in the root directory of the first agent.
-struct KioskSite {
-  explicit KioskSite(sim::World& world, int agents = 1)
-      : plan(CalmPlan(agents)), stack(world, plan) {
-    stack.instances.on_started = stack.instances.on_ended = [](const auto&) {};
-  }
-
-  static sim::Plan CalmPlan(int agents) {
-    const sim::Plan drawn = sim::stack::DrawStackPlan(0);
-    sim::Plan plan;
-    for (sim::Plan::Knob knob : drawn.knobs()) {
-      const std::string name = knob.name;
-      if (name == "agents") knob.tame = agents;
-      if (name == "init-settings") knob.tame = 1;
-      knob.value = knob.tame;
-      plan.Add(knob);
-    }
-    return plan;
-  }
-
-  // Lets the program keep its port when the file no longer publishes it.
-  static void Listen(const Instance& instance) {
-    instance.host->containers().sockets[instance.spec.id].listening = {80};
-  }
-
-  bool Holds(bool condition, const char* what) {
-    if (!condition) stack.transcript.FailExpectation("expected that ", what);
-    return !stack.world.failure();
-  }
-  bool Deploys(const std::string& keys,
-               const std::string& script = Kiosk::kForever) {
-    return Holds(kiosk.Deploy(Kiosk::Service("web", script, keys)).status.ok(),
-                 "the deployment succeeds");
-  }
-  const Instance& latest() const { return stack.instances.history().back(); }
-  size_t starts() const { return stack.instances.history().size(); }
-  sim::AgentNode& agent() { return *stack.product.cluster.agents().front(); }
-  void Touch(const std::string& path) {
-    sim::AppendToFile(agent().files(), path, "");
-  }
-  bool Has(const std::string& path) {
-    return agent().files().Find(path, true).ok();
-  }
-  bool IsServed() { return !stack.product.balancer.Servers()[8001].empty(); }
-  void RestartAgent() {
-    agent().process()->Terminate();
-    agent().Restart();
-  }
-
-  const sim::Plan plan;
-  sim::stack::Stack stack;
-  Kiosk kiosk{stack};
-};
 
 constexpr char kUntilReady[] = "test -e /ready && sleep 1000000; exit 1";
 constexpr char kSlowDatabase[] =
@@ -342,16 +288,11 @@ SCENARIO(Restarts, AnInstanceEndsBeforeItsSuccessorStartsWhileTheOthersRun) {
           "those of a service that was scaled take turns");
 }
 
-SCENARIO(Restarts, WithoutAPolicyACrashOrADeployedWorkerComesBack) {
+SCENARIO(Restarts, WithoutAPolicyACrashComesBack) {
   KioskSite s(world);
   if (!s.Deploys("")) return;
   Kiosk::Crash(s.latest());
   s.Holds(s.kiosk.ComesBack(s.latest(), 1s), "a crash is restarted");
-  // The first definition is what 3.1 made of the second file.
-  if (!s.Deploys("restart: always", "sleep 60") ||
-      !s.Deploys("deploy: {replicas: 1}", "sleep 60"))
-    return;
-  s.Holds(s.kiosk.ComesBack(s.latest(), 70s), "an exit with 0 still is");
 }
 
 SCENARIO(Restarts, WaitForThePauseOfABackup) {
@@ -520,240 +461,6 @@ SCENARIO(Restarts, ADrainKeepsAServiceWithItsSidecarsVolume) {
 
 SCENARIO(Restarts, ADrainKeepsASidecarWithItsServicesVolume) {
   DrainSidecarPair(world, /*sidecar_has_volume=*/false);
-}
-
-SCENARIO(Restarts, AChangedUploadOutlastsARestartAndADrainNamesIt) {
-  KioskSite s(world, /*agents=*/2);
-  s.stack.mesos.files["/kiosk/state"] = "first";
-  if (!s.Deploys("volumes: ['./state:/state']")) return;
-  sim::Node& home = Kiosk::AgentOf(s.latest());
-  sim::ProcessDisk disk(
-      home.files(), [](io::Duration) { return absl::OkStatus(); },
-      [] { return io::WallTime(); });
-  const std::string root = "/var/lib/mesos/provisioner/written";
-  const auto names = disk.List(root);
-  if (!s.Holds(names.ok() && names->size() == 1, "there is one copy")) return;
-  const std::string directory = absl::StrCat(root, "/", names->front());
-  s.Holds(disk.WriteFileDurably(directory + "/0", "own").ok(), "it is written");
-  const auto is_problem = [&](const char* text) {
-    world.RunFor(2min);
-    return s.kiosk.Says("status", text);
-  };
-  s.Holds(is_problem("has changed /state"), "the change is a problem");
-  s.Holds(s.kiosk.Run("restart kiosk/web").status.ok() &&
-              is_problem("has changed /state") && !is_problem("has left"),
-          "the next instance has the change");
-  s.Holds(s.kiosk.Says("drain --wait=2mins " + home.ip(),
-                       "has changed the uploaded /state"),
-          "the drain names the change");
-  s.Holds(is_problem("has left its change of /state") &&
-              disk.ReadFile(directory + "/0").value_or("") == "own",
-          "the problem and the copy outlast the instance");
-  s.Holds(disk.RemoveTree(directory).ok() && !is_problem("/state"),
-          "the remedy ends the problem");
-}
-
-// The service mounts ./app.db and ./conf, and could run on any of three hosts.
-struct UploadSite : KioskSite {
-  explicit UploadSite(sim::World& world) : KioskSite(world, /*agents=*/3) {
-    stack.mesos.files["/kiosk/app.db"] = "rows:";
-    stack.mesos.files["/kiosk/conf"] = "one";
-  }
-
-  sim::stack::Exit Deploy(int release, const std::string& keys = "",
-                          const std::string& flags = "",
-                          const std::string& script = Kiosk::kForever) {
-    return kiosk.Deploy(
-        Kiosk::Service(
-            "web", script,
-            absl::StrCat("volumes: ['./conf:/conf', './app.db:/app.db'], "
-                         "ports: ['8001:80'], environment: {REVISION: ",
-                         release, "}, ", keys)),
-        flags);
-  }
-  void Expect(const sim::stack::Exit& exit, int code, const char* text = "") {
-    if (exit.code != code || !absl::StrContains(exit.output, text))
-      stack.transcript.FailExpectation("expected ", code, " and '", text,
-                                       "' of ", exit.command, ": ",
-                                       exit.output);
-  }
-  void Append(const Instance& each, const std::string& row) {
-    auto& files = each.host->files();
-    const auto path = files.RealPath(stack.SourceOfMount(each, "/app.db"));
-    sim::AppendToFile(files, path.value_or(""), row);
-  }
-  // What the running instances have at `path`, in ascending order.
-  void ExpectFiles(const char* expected, const char* path = "/app.db") {
-    std::multiset<std::string> all;
-    for (const Instance* each : stack.instances.Running("/kiosk/web"))
-      all.insert(each->ReadOnHost(stack.SourceOfMount(*each, path)));
-    if (absl::StrJoin(all, " ") != expected)
-      stack.transcript.FailExpectation(path, " has '", absl::StrJoin(all, " "),
-                                       "' instead of '", expected, "'");
-  }
-};
-
-SCENARIO(Uploads, AnUpgradeContinuesWhatAnInstanceHasJustWritten) {
-  UploadSite s(world);
-  s.Expect(s.Deploy(1), 0);
-  const Instance& first = s.latest();
-  s.Append(first, "a");
-  s.stack.mesos.files["/kiosk/conf"] = "two";
-  s.Expect(s.Deploy(2), 0, "because it has changed /app.db");
-  s.ExpectFiles("rows:a");
-  s.ExpectFiles("two", "/conf");
-  EXPECT_NOW(first.ended <= s.latest().started);
-  s.Expect(s.Deploy(3, "", "", "exit 1"), 3);
-  s.ExpectFiles("rows:a");
-  // No container of this release can even be created.
-  s.Expect(s.Deploy(4, "user: nobody-has-this-name"), 3);
-  s.ExpectFiles("rows:a");
-  s.Append(s.latest(), "b");
-  s.Expect(s.kiosk.Run("rollback kiosk"), 0);
-  s.ExpectFiles("rows:ab");
-  s.Expect(s.kiosk.Run("stop kiosk"), 0);
-  s.stack.product.marathon.Leader()->Kill();
-  s.stack.product.marathon.instances().front()->Restart();
-  world.RunFor(1min);
-  s.stack.mesos.files["/kiosk/app.db"] = "empty";
-  s.Expect(s.Deploy(5), 1, "would lose what it has written to /app.db");
-  s.stack.mesos.files["/kiosk/app.db"] = "rows:";
-  s.Expect(s.Deploy(5), 0);
-  s.ExpectFiles("rows:ab");
-}
-
-SCENARIO(Uploads, AnUnchangedOneStartsFirstAndPassesOnALateWrite) {
-  UploadSite s(world);
-  s.Expect(s.Deploy(1), 0);
-  const Instance& first = s.latest();
-  s.stack.instances.on_started = [&](const Instance&) {
-    EXPECT_NOW(!first.ended);
-    s.Append(first, "late");
-  };
-  s.Expect(s.Deploy(2), 0);
-  s.ExpectFiles("rows:late");
-}
-
-SCENARIO(Uploads, TwoDefinitionsNeverShareACopy) {
-  UploadSite s(world);
-  s.Expect(s.Deploy(1), 0);
-  const Instance& first = s.latest();
-  s.stack.instances.on_started = [&](const Instance& second) {
-    s.Append(first, "old");
-    s.Append(second, "new");
-  };
-  s.Expect(s.Deploy(2), 0);
-  s.ExpectFiles("rows:new");
-  s.stack.instances.on_started = [](const Instance&) {};
-  REQUIRE_SOON(s.kiosk.Says("status", "has left its change of /app.db"), 5min);
-  s.Expect(s.Deploy(3), 0);
-  s.ExpectFiles("rows:new");
-}
-
-SCENARIO(Uploads, AFullOrOlderHomeIsNamed) {
-  UploadSite s(world);
-  s.Expect(s.Deploy(1), 0);
-  s.Append(s.latest(), "a");
-  // An agent of 3.5 sends no Answer.volumes, so they get an unknown tag.
-  auto& on_segment = s.stack.product.cluster.network().loses_segment;
-  on_segment = [](sim::Process&, sim::Process& to, absl::string_view bytes) {
-    const size_t at = bytes.find("\x1a\x09\x12\x07/app.db");
-    if (at != bytes.npos && to.name().starts_with("marathon"))
-      const_cast<char&>(bytes[at]) = '\x32';
-    return false;
-  };
-  s.Expect(s.Deploy(2), 1, "was older than 4.0");
-  on_segment = nullptr;
-  s.stack.mesos.files["/hog.json"] = absl::StrCat(
-      R"({"id": "/hog", "cmd": "sleep 9999", "mem": 2000, "cpus": 0.1,)",
-      R"("constraints": [["hostname", "IS", ")", s.latest().host->ip(),
-      R"("]]})");
-  s.Expect(s.kiosk.Run("deploy /hog.json"), 0);
-  const char* large = "deploy: {resources: {reservations: {memory: 2500M}}}";
-  s.Expect(s.Deploy(2, large, "--detach"), 0);
-  world.RunFor(30s);
-  EXPECT_NOW(s.kiosk.Says("show kiosk/web", "make room there"));
-  s.Expect(s.kiosk.Run("delete /hog"), 0);
-  world.RunFor(1min);
-  s.ExpectFiles("rows:a");
-}
-
-SCENARIO(Uploads, EachReplicaContinuesItsOwnCopy) {
-  UploadSite s(world);
-  constexpr char kFour[] = "deploy: {replicas: 4}";
-  s.Expect(s.Deploy(1, kFour), 0);
-  int row = 0;
-  for (const Instance* each : s.stack.instances.Running("/kiosk/web")) {
-    if (++row > 1) s.Append(*each, absl::StrCat(row));
-  }
-  for (const int release : {2, 3}) {
-    s.Expect(s.Deploy(release, kFour), 0);
-    s.ExpectFiles("rows: rows:2 rows:3 rows:4");
-  }
-}
-
-SCENARIO(Uploads, AChangeOnBothSidesNeedsConsent) {
-  UploadSite s(world);
-  s.Expect(s.Deploy(1), 0);
-  s.Append(s.latest(), "a");
-  const std::string elsewhere =
-      absl::StrCat("deploy: {placement: {constraints: ['node.hostname != ",
-                   s.latest().host->ip(), "']}}");
-  s.Expect(s.Deploy(2, elsewhere), 1, "its constraints exclude");
-  s.stack.mesos.files["/kiosk/app.db"] = "new:";
-  s.Expect(s.Deploy(2, "", "--dry-run"), 1, "--import=FILE");
-  s.Expect(s.Deploy(2), 1, "the uploaded file has changed too");
-  s.ExpectFiles("rows:a");
-  s.Expect(s.Deploy(2, "", "--replace-volumes", "exit 1"), 3, "It loses");
-  s.ExpectFiles("rows:a");
-  s.Expect(s.Deploy(2, "", "--replace-volumes"), 0);
-  s.ExpectFiles("new:");
-  s.Append(s.latest(), "b");
-  for (const char* line : {"rollback kiosk", "rollback kiosk/web"})
-    s.Expect(s.kiosk.Run(line), 1, "to drop it, add --replace-volumes");
-}
-
-// Release 3.5 has left the copies of two definitions, of which the later
-// counts.
-SCENARIO(Uploads, ACopyOfAnEarlierReleaseIsContinued) {
-  UploadSite s(world);
-  s.Expect(s.Deploy(1), 0);
-  const std::string copy = s.stack.SourceOfMount(s.latest(), "/app.db");
-  const std::string directory = copy.substr(0, copy.rfind('/'));
-  sim::ProcessDisk disk(
-      s.latest().host->files(), [](io::Duration) { return absl::OkStatus(); },
-      [&] { return io::WallTime() + world.now().time_since_epoch(); });
-  const std::string record = disk.ReadFile(copy + ".original").value_or("");
-  const std::string task = disk.ReadFile(directory + "/task").value_or("");
-  absl::Status status = disk.RemoveTree(directory);
-  for (const std::string name : {"b", "a"}) {
-    const std::string old =
-        directory.substr(0, directory.rfind('.') + 1) + name;
-    status.Update(disk.MakeDirectories(old));
-    status.Update(disk.WriteFileDurably(old + "/1", "rows:" + name));
-    status.Update(disk.WriteFileDurably(old + "/1.original", record));
-    status.Update(disk.WriteFileDurably(old + "/task", task));
-    world.RunFor(2s);
-  }
-  REQUIRE_NOW(status.ok());
-  s.Expect(s.Deploy(2), 0);
-  s.ExpectFiles("rows:a");
-}
-
-SCENARIO(Uploads, APrivateKeyBecomesASecret) {
-  UploadSite s(world);
-  for (sim::AgentNode* agent : s.stack.product.cluster.agents()) {
-    sim::stack::AddHeldSecretsDirectory(*agent);
-    agent->Kill();
-    agent->Restart();
-  }
-  world.RunFor(30s);
-  constexpr char kKey[] = "-----BEGIN PRIVATE KEY-----";
-  s.stack.mesos.files["/kiosk/conf"] = kKey;
-  s.stack.mesos.files.access["/kiosk/conf"] = {{.mode = 0600, .size = 27}};
-  s.Expect(s.Deploy(1), 0, "store secret kiosk/file-conf-");
-  s.ExpectFiles(kKey, "/conf");
-  s.Expect(s.Deploy(1), 0, "nothing to change");
 }
 
 SCENARIO(Restarts, HooksPrecedeTrafficAndTheStopSignal) {

@@ -26,6 +26,12 @@ Stack::Stack(World& world, const Plan& plan)
            .record = [this](const std::string& line) { transcript.Add(line); },
            .ensemble = &product.cluster.zookeeper()}) {
   for (AgentNode* agent : product.cluster.agents()) instances.Watch(*agent);
+  // No job of the swarm is concurrent.
+  product.cluster.checks().one_writer().subject_of =
+      [](const io::ContainerSpec& spec) -> std::string {
+    const auto job = spec.environment.find("CHRONOS_JOB_NAME");
+    return job == spec.environment.end() ? "" : "the job " + job->second;
+  };
 }
 
 void Stack::Tick() {

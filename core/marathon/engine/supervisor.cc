@@ -97,7 +97,15 @@ void Supervisor::StopSurplus(Workload& workload) {
       tree != context_.state.revisions.end() && !tree->second.is_deleted;
   std::vector<Instance*> victims =
       VictimsOf(workload, is_known ? tree->second.current().replicas : 0);
-  if (!UnstartedDependency(context_.state, workload).empty()) victims.clear();
+  const Workload* former = FormerWriter(context_.state, workload);
+  // A deployment stops a deleted service last, which would be too late.
+  if (former != nullptr && former->Wanted() > 0) {
+    Activate(context_, *context_.state.FindWorkload(former->id), nullptr);
+    context_.Touch(*former);
+  }
+  if (former != nullptr ||
+      !UnstartedDependency(context_.state, workload).empty())
+    victims.clear();
   std::erase_if(victims, [&](const Instance* each) {
     return ServesUntilHostAnswers(workload, *each);
   });
@@ -115,6 +123,7 @@ void Supervisor::StopSurplus(Workload& workload) {
 
 void Supervisor::QueueLaunches(Workload& workload) {
   if (UnstartedDependency(context_.state, workload).empty() &&
+      FormerWriter(context_.state, workload) == nullptr &&
       AwaitedNetworkOwner(context_.state, workload).empty() &&
       AwaitedDataService(context_.state, workload, context_.clock.Now())
           .empty()) {

@@ -93,16 +93,22 @@ std::string QueueReason(const State& state, const Workload& workload,
                 lack.empty() ? "" : ": ", lack);
 }
 
-// Empty unless the next launch waits for the host that has its changed upload.
+// Empty unless a launch waits for the host that has its changed upload.
 std::string HomeReason(const State& state, const Workload& workload) {
-  if (!MustReturnHome(state.agents, workload)) return "";
-  std::set<std::string> hosts;
-  for (const std::string& id : PreferredAgents(workload))
-    hosts.insert(state.agents.NameOf(id));
-  return StrCat("it continues a mounted file that it has changed on ",
-                absl::StrJoin(hosts, ", "),
-                "; make room there, or drain that host to start elsewhere "
-                "without the change");
+  const std::vector<std::string> homes = AwaitedHomes(state, workload);
+  if (homes.empty()) return "";
+  const std::string& id = homes.front();
+  const std::string host = state.agents.NameOf(id);
+  const problems::Obstacles found = ObstaclesOfAgent(state, id);
+  std::string remedy = problems::AdviceUnless(
+      found, "run $", problems::Remedy::kReactivateHost, host);
+  if (remedy.empty())
+    remedy = found.silent_host ? "start that host" : "make room there";
+  return StrCat("it continues a mounted file that it has changed on ", host,
+                "; ", remedy,
+                ", or give up the host and the change by running ",
+                problems::Advice(problems::Remedy::kGiveUpAgent, id),
+                " with --leave_volumes");
 }
 
 // Says where the volumes of the waiting instances are, and how to reach them.
@@ -249,6 +255,19 @@ std::string SharedPathReason(const Workload& workload) {
       problems::Advice(problems::Remedy::kGiveUpAgent, only.agent->id));
 }
 
+// The apps of other roles may belong to other teams, and are not named.
+std::string FormerWriterReason(const Workload& workload,
+                               const Workload& former) {
+  const std::string reason = SharedPathReason(former);
+  const bool is_named = !former.instances.all().empty() &&
+                        former.instances.all().begin()->second.spec->role ==
+                            workload.active->role;
+  return StrCat("waiting for the end of ",
+                is_named ? former.id : "another service",
+                ", which has written to the same shared path",
+                reason.empty() ? "" : ": ", reason);
+}
+
 // Empty if the workload's action is in the running step, and has finished
 // before the others.
 std::string OtherStepReason(const State& state, const Workload& workload) {
@@ -299,17 +318,30 @@ std::string RoleObstacle(const State& state, const std::string& role) {
 
 namespace {
 
-std::string ExplainWait(const State& state, const Workload& workload,
-                        io::Instant now, bool names_hold) {
+// Empty unless the workload waits for the start or the end of some task.
+std::string AwaitedTaskReason(const State& state, const Workload& workload,
+                              io::Instant now) {
   if (auto reason = SharedPathReason(workload); !reason.empty()) return reason;
+  if (const Workload* former = FormerWriter(state, workload))
+    return FormerWriterReason(workload, *former);
   if (const std::string id = UnstartedDependency(state, workload); !id.empty())
     return StrCat("waiting for ", id, " to start");
-  if (const auto id = AwaitedNetworkOwner(state, workload); !id.empty())
-    return StrCat("waiting for ", id, ", whose network it shares");
+  if (const auto id = AwaitedNetworkOwner(state, workload); !id.empty()) {
+    const std::string home = HomeReason(state, workload);
+    return StrCat("waiting for ", id, ", whose network it shares",
+                  home.empty() ? "" : "; ", home);
+  }
   if (const auto id = AwaitedDataService(state, workload, now); !id.empty()) {
     return StrCat("waiting for ", id, " to run with its volumes; see ",
                   problems::Advice(problems::Remedy::kExplainApp, id));
   }
+  return "";
+}
+
+std::string ExplainWait(const State& state, const Workload& workload,
+                        io::Instant now, bool names_hold) {
+  if (auto reason = AwaitedTaskReason(state, workload, now); !reason.empty())
+    return reason;
   if (!workload.deployment_id.empty() && !workload.deploying) {
     std::string reason = OtherStepReason(state, workload);
     if (!reason.empty()) return reason;

@@ -9,6 +9,7 @@
 
 #include "core/base/mutation.h"
 #include "core/marathon/state/replicas.h"
+#include "core/marathon/state/slots.h"
 
 namespace quorate::marathon {
 namespace {
@@ -62,6 +63,11 @@ int NextIndex(const State& state, const RunSpec& spec, const std::string& id) {
     if (other.index < 1 || other.index > spec.instances) continue;
     IndexClaim& claim = claims[other.index - 1];
     claim = std::max(claim, IndexClaimOf(other, spec));
+  }
+  // Such an index is launched only on the agent that has its changed files.
+  for (const auto& [index, home] : VacantHomes(*state.FindWorkload(spec.id))) {
+    if (index >= 1 && index <= spec.instances)
+      claims[index - 1] = IndexClaim::kSameConfig;
   }
   return 1 +
          static_cast<int>(std::ranges::min_element(claims) - claims.begin());

@@ -1,6 +1,7 @@
 #include "core/marathon/spec/lost_hosts.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/modes.h"
@@ -18,24 +19,41 @@ bool MayShareData(const Mount& mount) {
   return other != nullptr && other->external;
 }
 
-}  // namespace
-
-std::string ExclusivePathOf(const RunSpec& spec) {
-  if (!spec.app() || !spec.app()->container) return "";
+std::vector<std::string> ExclusivePathsOf(const RunSpec& spec) {
+  std::vector<std::string> paths;
+  if (!spec.app() || !spec.app()->container) return paths;
   const AppContainer& container = *spec.app()->container;
   for (const auto& [key, mount_point] : container.parameters) {
     if (key != "mountpoint") continue;
     // None of these gets a successor, and a job's trial runs no command.
     if (LostHostPolicyOf(spec).shares_writes || RunsOnEveryAgent(spec) ||
         IsScheduled(spec) || ComposeSourceOf(spec).one_off)
-      return "";
+      break;
     for (const VolumeSpec& volume : container.volumes) {
       if (volume.kind == VolumeSpec::Kind::kHost && !volume.read_only &&
           IsWithin(ResolveId(volume.host_path, kRootId), mount_point))
-        return volume.host_path;
+        paths.push_back(volume.host_path);
     }
   }
-  return "";
+  return paths;
+}
+
+}  // namespace
+
+std::string ExclusivePathOf(const RunSpec& spec) {
+  const std::vector<std::string> paths = ExclusivePathsOf(spec);
+  return paths.empty() ? "" : paths.front();
+}
+
+bool WriteToSamePath(const RunSpec& one, const RunSpec& other) {
+  for (const std::string& path : ExclusivePathsOf(one)) {
+    const std::string first = ResolveId(path, kRootId);
+    for (const std::string& other_path : ExclusivePathsOf(other)) {
+      const std::string second = ResolveId(other_path, kRootId);
+      if (IsWithin(first, second) || IsWithin(second, first)) return true;
+    }
+  }
+  return false;
 }
 
 bool IsSoleWriter(const RunSpec& spec) {

@@ -37,6 +37,9 @@ bool IsReplacedWhenUnreachable(const RunSpec& spec);
 // allowing a second writer. Empty if there is none.
 std::string ExclusivePathOf(const RunSpec& spec);
 
+// True if both have such a path, and one of those contains the other.
+bool WriteToSamePath(const RunSpec& one, const RunSpec& other);
+
 // True if `spec` has such a path, and at most one instance. Several replicas
 // are several writers by the user's choice.
 bool IsSoleWriter(const RunSpec& spec);

@@ -6,8 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/service_policies.h"
 
 namespace quorate::marathon {
@@ -24,6 +26,47 @@ bool SharesHostsNetwork(const RunSpec& spec) {
 
 }  // namespace
 
+std::map<int, std::string> HomesBySlot(const Workload& workload) {
+  std::map<int, std::string> homes;
+  const RunSpecPtr& spec = workload.active;
+  for (const auto& [slot, written] : workload.written_uploads) {
+    // An index above the number of instances is not launched again.
+    if (spec && IsReplicated(*spec) && !HasLocalData(*spec) &&
+        (!IsIndexed(*spec) || slot <= spec->instances) &&
+        ContinuesAnyOf(*spec, written.digests))
+      homes[slot] = written.agent_id;
+  }
+  return homes;
+}
+
+std::map<int, std::string> VacantHomes(const Workload& workload) {
+  std::map<int, std::string> homes = HomesBySlot(workload);
+  if (homes.empty()) return homes;
+  for (const auto& [id, instance] : workload.instances.all()) {
+    if (!instance.decommissioned && !instance.inactive)
+      homes.erase(instance.slot);
+  }
+  return homes;
+}
+
+bool StaysWithItsFiles(const Workload& workload, const Instance& instance) {
+  const std::map<int, std::string> homes = HomesBySlot(workload);
+  const auto home = homes.find(instance.slot);
+  return home != homes.end() && home->second == instance.agent->id;
+}
+
+std::string ChangedFileOn(const Workload& workload,
+                          const std::string& agent_id) {
+  const RunSpecPtr& spec = workload.active;
+  for (const auto& [slot, written] : workload.written_uploads) {
+    if (written.agent_id != agent_id || !spec || !IsReplicated(*spec)) continue;
+    for (const auto& upload : written.digests) {
+      if (ContinuesAnyOf(*spec, {upload})) return upload.first;
+    }
+  }
+  return "";
+}
+
 int ChooseSlot(const Workload& workload, const Instance& instance) {
   if (!PoliciesOf(*instance.spec).restarts_in_place || RunsOnce(*instance.spec))
     return 0;
@@ -38,6 +81,12 @@ int ChooseSlot(const Workload& workload, const Instance& instance) {
     held.insert(other.slot);
     if (workload.instances.IsCurrent(other) && !other.evacuating)
       staying.insert(other.slot);
+  }
+  // A slot whose changed files are on another agent is kept for that agent.
+  for (const auto& [slot, agent_id] : VacantHomes(workload)) {
+    if (agent_id == instance.agent->id) return slot;
+    held.insert(slot);
+    staying.insert(slot);
   }
   // After scaling, the slot that has the files need not be the lowest free one.
   for (const int slot : workload.vacated_slots) {

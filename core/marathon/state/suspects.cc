@@ -6,6 +6,8 @@
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/spec/service_policies.h"
+#include "core/marathon/state/slots.h"
+#include "core/marathon/state/state.h"
 #include "core/marathon/state/workload.h"
 
 namespace quorate::marathon {
@@ -75,6 +77,25 @@ bool HoldsSharedPath(const Workload& workload, const Instance& instance) {
          (!workload.active || IsSoleWriter(*workload.active));
 }
 
+const Workload* FormerWriter(const State& state, const Workload& workload) {
+  const RunSpecPtr& spec = workload.active;
+  if (workload.Wanted() == 0 || workload.instances.Live(Config::kCurrent) > 0 ||
+      !IsSoleWriter(*spec))
+    return nullptr;
+  for (const auto& [id, other] : state.workloads) {
+    if (id == workload.id ||
+        (other.Wanted() > 0 && state.catalog.FindSpec(id) != nullptr))
+      continue;
+    // Until its deployment stops it, a deleted service may still be launched.
+    if (other.Wanted() > 0 && WriteToSamePath(*other.active, *spec))
+      return &other;
+    for (const auto& [key, instance] : other.instances.all()) {
+      if (WriteToSamePath(*instance.spec, *spec)) return &other;
+    }
+  }
+  return nullptr;
+}
+
 bool ServesUntilHostAnswers(const Workload& workload,
                             const Instance& instance) {
   if (workload.instances.all().size() != 1 || workload.Wanted() == 0 ||
@@ -82,6 +103,7 @@ bool ServesUntilHostAnswers(const Workload& workload,
     return false;
   const RunSpec& successor = *workload.active;
   return HoldsSharedPath(workload, instance) ||
+         StaysWithItsFiles(workload, instance) ||
          (HasPersistentVolumes(*instance.spec) &&
           HasPersistentVolumes(successor)) ||
          std::ranges::any_of(NamedVolumesOf(successor),

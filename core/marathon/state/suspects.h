@@ -12,6 +12,7 @@
 
 namespace quorate::marathon {
 
+class State;
 struct Workload;
 
 // That of its definition, unless the launch of a Compose service has shown that
@@ -34,6 +35,11 @@ std::vector<Instance*> ChooseExpired(const InstanceSet& instances, int wanted);
 // Only the end of its task or the retirement of its agent releases the path, or
 // a definition that allows a second writer.
 bool HoldsSharedPath(const Workload& workload, const Instance& instance);
+
+// A stopped or deleted service that may still write to the shared path of
+// `workload`, as after a renaming; or null. The only writer of that path waits
+// for it. Services that are defined to run side by side do not wait.
+const Workload* FormerWriter(const State& state, const Workload& workload);
 
 // True for an app's only instance if it is outdated, may still serve on a host
 // that is out of reach, and has storage that its successor needs. Until that

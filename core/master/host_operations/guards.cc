@@ -135,6 +135,17 @@ absl::Status CheckNoVolumes(const Context& context,
                    (operation.request().sees_all() ? id : "of a framework"));
   }
   if (left.empty()) return absl::OkStatus();
+  std::string advice = absl::StrCat(
+      "see 'mesos volume list'. ",
+      ConnectedAgents(context, operation).empty()
+          ? "Restore them elsewhere first"
+          : "--move_volumes moves them",
+      ". --leave_volumes retires it anyway, and its apps stay down");
+  for (const auto& [id, report] : reports.by_framework) {
+    if (report.has_file_advice() && report.volumes_size() == std::ssize(left))
+      advice = report.file_advice() +
+               ". --leave_volumes retires it anyway, and gives the change up";
+  }
   return client::Because(
       client::kLosesDataCode,
       absl::FailedPreconditionError(absl::StrCat(
@@ -144,12 +155,7 @@ absl::Status CheckNoVolumes(const Context& context,
           operation.steps(0) == HostOperation::CHECK
               ? ", so nothing was changed"
               : ", so it was not retired",
-          "; see 'mesos volume list'. ",
-          ConnectedAgents(context, operation).empty()
-              ? "Restore them elsewhere first"
-              : "--move_volumes moves them",
-          ". --leave_volumes "
-          "retires it anyway, and its apps stay down")));
+          "; ", advice)));
 }
 
 void PlanSteps(const Context& context, HostOperation& operation) {

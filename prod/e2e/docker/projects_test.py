@@ -318,7 +318,7 @@ class HostsTest(unittest.TestCase):
         self.assertNotIn("anchor", mesos("volume list"))
         project("down")
 
-    def test_a_drain_names_the_changed_file_that_it_leaves_behind(self):
+    def test_a_changed_file_waits_for_its_drained_host(self):
         project = self.write("left", volumes=["./state:/state"])
         founded.write(HOSTS[0], {"left/state": "first"})
         project("deploy .")
@@ -331,13 +331,10 @@ class HostsTest(unittest.TestCase):
 
         await_status("has changed /state")
         self.assertIn("has changed the uploaded /state", mesos("drain", name))
+        await_status("continues a mounted file that it has changed on " + name)
         mesos("drain --reactivate", name)
-        await_status("has left its change of /state on " + name)
-        host = next(each for each in HOSTS if each.name == name)
-        host.run("mv /var/lib/mesos-agent/provisioner/written/left_web* saved")
-        self.assertEqual(host.run("cat saved/0"), "second\n")
-        eventually(lambda: self.assertNotIn(
-            "/state", mesos("status", status=None)))
+        eventually(lambda: self.assertEqual(
+            project("exec web cat /state").strip(), "second"))
         project("down")
 
     def test_a_changed_file_is_a_problem_until_it_is_imported(self):

@@ -1,8 +1,8 @@
 // Swarm.Writers: the only writer of a shared path is upgraded, restarted,
-// stopped, deleted and killed, while its agent falls silent and random faults
-// hit everything else. sim::OneWriter watches the path. After healing, the
-// writer must run again, at the latest when an operator has followed the advice
-// of Marathon.
+// renamed, stopped, deleted and killed, while its agent falls silent and random
+// faults hit everything else. sim::OneWriter watches the path. After healing,
+// the writer must run again, at the latest when an operator has followed the
+// advice of Marathon.
 
 #include <string>
 #include <vector>
@@ -21,7 +21,8 @@
 namespace quorate::scenarios {
 namespace {
 
-constexpr char kWriterApp[] = "/v2/apps/writer";
+// The group has one app at a time.
+constexpr char kWriterGroup[] = "/v2/groups/writers";
 constexpr char kWriterImage[] = "registry.test/writer:1";
 
 sim::Plan DrawWriterPlan(uint64_t seed) {
@@ -36,6 +37,7 @@ sim::Plan DrawWriterPlan(uint64_t seed) {
   }
   plan.Add({"suspicion", Kind::kOption, random->Below(2), 0, 1});
   sim::DrawOperatorWork(*random, plan);
+  plan.Add({"rename", Kind::kWork, random->Below(2) * 15, 0, 100000});
   return plan;
 }
 
@@ -104,14 +106,15 @@ class WriterSwarm {
   // The app asks to start first, and is slow to stop.
   std::string NextDefinition(int instances) {
     return absl::Substitute(
-        R"({"id":"/writer","instances":$0,"cpus":0.1,"mem":32,)"
+        R"({"apps":[{"id":"$3","instances":$0,"cpus":0.1,"mem":32,)"
         R"("cmd":"trap '' TERM; sleep 1000000","maxLaunchDelaySeconds":10,)"
         R"("env":{"REVISION":"$1"},"container":{"type":"DOCKER","docker":)"
         R"({"image":"$2","parameters":[{"key":"mountpoint","value":"/mnt/nfs"}]})"
         R"(,"volumes":[{"containerPath":"/rows","hostPath":"/mnt/nfs/rows",)"
-        R"("mode":"RW"}]}})",
-        instances, ++revision_, kWriterImage);
+        R"("mode":"RW"}]}}]})",
+        instances, ++revision_, kWriterImage, AppId());
   }
+  std::string AppId() const { return absl::StrCat("/writers/w", name_); }
 
   sim::AgentNode* HostOfWriter() {
     for (sim::AgentNode* agent : swarm_.cluster().agents()) {
@@ -122,10 +125,12 @@ class WriterSwarm {
     return nullptr;
   }
 
+  // A request with a body is for the group, and any other for its app.
   void Send(io::Random& random, const char* method, const char* suffix,
             const std::string& body = "") {
+    const std::string path = body.empty() ? "/v2/apps" + AppId() : kWriterGroup;
     swarm_.client().Send(swarm_.group().Any(random).address(), method,
-                         absl::StrCat(kWriterApp, suffix, "?force=true"), body,
+                         absl::StrCat(path, suffix, "?force=true"), body,
                          [](const http::Response&) {});
   }
 
@@ -138,6 +143,10 @@ class WriterSwarm {
     swarm_.Recur("deploy", [this](io::Random& random) {
       const int instances = random.Below(4) == 0 ? 0 : 1;
       Send(random, "PUT", "", NextDefinition(instances));
+    });
+    swarm_.Recur("rename", [this](io::Random& random) {
+      name_ = (name_ + 1) % 3;
+      Send(random, "PUT", "", NextDefinition(1));
     });
     swarm_.Recur("restart-app", [this](io::Random& random) {
       Send(random, "POST", "/restart");
@@ -169,7 +178,7 @@ class WriterSwarm {
         return world_.FailStuck("the writer does not run: " + apps);
       is_accepted =
           is_accepted ||
-          Ask("PUT", absl::StrCat(kWriterApp, "?force=true"), definition)
+          Ask("PUT", absl::StrCat(kWriterGroup, "?force=true"), definition)
                       .status /
                   100 ==
               2;
@@ -182,6 +191,7 @@ class WriterSwarm {
   sim::Remote remote_;
   sim::FrameworkHostSwarm swarm_;
   int revision_ = 0;
+  int name_ = 0;
   // Those of the command that has started last.
   std::string container_;
   std::string started_revision_;

@@ -49,6 +49,8 @@ Facts PermitMoves(Model& m, const Host* host, bool is_gentle) {
                         is_gentle && host == nullptr ? 2 : 1000,
                         /*is_planned=*/true);
   }
+  for (const Project& project : m.projects)
+    facts |= If(!project.written_uploads.empty(), kLosesData);
   return facts;
 }
 
@@ -245,6 +247,20 @@ void ReplaceLostVolumes(Model& m) {
   });
 }
 
+// Whether a steady service has changed its uploaded file on the host.
+bool HasChangedUpload(Model& m, const Host& host) {
+  return std::ranges::any_of(m.programs.running, [&](const auto& entry) {
+    const Instance& each = *entry.second.instance;
+    const Project& project = m.ProjectOf(each.app);
+    const std::string name = NameOf(each.app);
+    return each.host == &host && !IsOptional(name) &&
+           project.steady.contains(name) &&
+           project.HasWritten(*entry.second.release) &&
+           each.ReadOnHost(m.stack.SourceOfMount(each, "/app.conf"))
+               .ends_with(" ");
+  });
+}
+
 // A host without a master leaves with its volumes. That may happen long after
 // the command has ended.
 bool ReplaceHost(Model& m, bool is_dead) {
@@ -253,6 +269,7 @@ bool ReplaceHost(Model& m, bool is_dead) {
       m.stack.product.hosts.Beside(host).size() > 1 ||
       (is_dead && m.projects.back().is_group))
     return false;
+  const bool has_changed_file = m.checks.is_calm() && HasChangedUpload(m, host);
   const Facts facts = PermitMoves(m, &host, /*is_gentle=*/true);
   const std::string id = host.id();
   const bool has_data = std::ranges::any_of(m.data.volumes, [&](auto& each) {
@@ -288,6 +305,13 @@ bool ReplaceHost(Model& m, bool is_dead) {
     m.dead_hosts.insert(host.ip());
     m.stack.faults.PowerOff(host, 10min);
     m.Run("drain --mark_gone --now --leave_volumes " + host.ip(), facts);
+    return true;
+  }
+  if (has_changed_file) {
+    const io::Instant began = m.now();
+    const bool retires = m.Succeeds("drain --mark_gone " + host.ip(), facts);
+    m.checks.WhenCalm("no host is retired with a changed file", began, !retires,
+                      host.name());
     return true;
   }
   if (has_data && (facts & kTransfer) == 0)

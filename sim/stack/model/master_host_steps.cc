@@ -106,6 +106,19 @@ void AwaitReportOfOriginal(Model& m) {
   m.Run("balancer --floating-address=none");
 }
 
+void MayMoveVolume(Model& m, Facts facts) {
+  Volume* const volume = m.AnyVolume([](const Volume& each) {
+    return each.replica == 0 && !each.is_persistent;
+  });
+  if (volume != nullptr && m.Chance(50)) {
+    m.Disturb(volume->app);
+    m.Run(
+        "volume move " + volume->name,
+        facts | If(m.stack.faults.lasting().has_value(), kNeedsLost) |
+            If(!m.ProjectOf(volume->app).written_uploads.empty(), kLosesData));
+  }
+}
+
 // The frameworks, and perhaps the masters, lose all their disks. They return to
 // a backup, which may name the former copy of a volume.
 bool RestoreCluster(Model& m) {
@@ -127,14 +140,7 @@ bool RestoreCluster(Model& m) {
                               m.HasVariant("floating address", 30) &&
                               SetFloatingAddress(m);
   const auto parts = ReadBackup(m, cli::RestoreKind::kAgentsAlive);
-  Volume* const volume = m.AnyVolume([](const Volume& each) {
-    return each.replica == 0 && !each.is_persistent;
-  });
-  if (volume != nullptr && m.Chance(50)) {
-    m.Disturb(volume->app);
-    m.Run("volume move " + volume->name,
-          facts | If(m.stack.faults.lasting().has_value(), kNeedsLost));
-  }
+  MayMoveVolume(m, facts);
   ReleaseLastingFault(m);
   const bool had_faults = m.stack.faults.active();
   m.stack.faults.End();
@@ -148,6 +154,8 @@ bool RestoreCluster(Model& m) {
   m.checks.WhenCalm("a backup of the cluster can be restored", began,
                     status.ok(), status.message());
   if (!status.ok()) return true;
+  // The restored Chronos knows no run that has started since its backup.
+  m.stack.product.cluster.checks().one_writer().subject_of = nullptr;
   m.Note(with_masters ? "all three logs are restored"
                       : "Marathon and Chronos are restored");
   // The work that was under way is done again.

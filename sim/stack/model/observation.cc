@@ -220,7 +220,8 @@ bool NeedsLost(Model& m, const Project& project, const std::string& service) {
     return false;
   if (project.MayHave([&](const std::string& name, const Service& each) {
         return name == service &&
-               project.ReleaseOf(each).MayAwaitLostHost(each.replicas);
+               (project.ReleaseOf(each).MayAwaitLostHost(each.replicas) ||
+                project.HasWritten(project.ReleaseOf(each)));
       }))
     return true;
   if (!project.MayHave([&](const std::string& name, const Service& each) {

@@ -122,6 +122,10 @@ struct Project {
   std::set<std::string> ailing;
   // The releases of which a process has changed the uploaded file.
   std::set<int> written_uploads;
+  // Whether a replica of `release` may stay on its host for that reason.
+  bool HasWritten(const Release& release) const {
+    return written_uploads.contains(release.container);
+  }
 
   KnownHistory history;
 

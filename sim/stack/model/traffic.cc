@@ -32,9 +32,11 @@ bool GivesUpLatePort(const Release& old, const Release& next) {
   return next.is_slow && names_port(old) && !names_port(next);
 }
 
-bool MovesWithoutGap(const Release& release) {
+bool MovesWithoutGap(const Project& project, const Service& service) {
+  const Release& release = project.ReleaseOf(service);
   return release.storage == Storage::kNone && !release.needs_own_host() &&
-         release.avoided_host.empty() && release.order == "start-first";
+         !project.HasWritten(release) && release.avoided_host.empty() &&
+         release.order == "start-first";
 }
 
 bool AwaitsLostHost(const Project& project, const std::string& service) {
@@ -83,7 +85,7 @@ void Traffic::Plan(const Project& project, const State& next, bool is_move) {
         std::ranges::all_of(programs_.Live(app), [&](const Instance* each) {
           return programs_.Of(*each).works();
         }))
-      planned_[app] = {is_move && MovesWithoutGap(project.ReleaseOf(service))
+      planned_[app] = {is_move && MovesWithoutGap(project, service)
                            ? service.replicas
                            : project.Remaining(service, next.at(name)),
                        std::min(service.replicas, next.at(name).replicas)};
@@ -126,7 +128,7 @@ void Traffic::OnEnded(const Project& project, const Instance& instance) {
     const bool is_replaceable =
         floors_[app].processes > 0 && project.open_commands == 0 &&
         release.storage == Storage::kNone && !release.needs_own_host() &&
-        !release.is_app &&
+        !release.is_app && !project.HasWritten(release) &&
         !project.MayHave([&](const std::string& name, const Service& each) {
           return name == NameOf(app) &&
                  project.ReleaseOf(each).MayAwaitLostHost(each.replicas);

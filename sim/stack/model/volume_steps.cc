@@ -464,9 +464,12 @@ bool Move(Model& m) {
   const bool has_target = facts == 0 && ran && volume->replica == 0 &&
                           &target != before.host && m.Has("target", 40);
   if (has_target) line += " --to=" + target.ip();
-  if (!m.Completes(line, facts | UnlessRoomFor(m, *volume) |
-                             If(has_target && m.stack.faults.IsLost(target),
-                                kNeedsLost | kNoRoom)) ||
+  if (!m.Completes(line,
+                   facts | UnlessRoomFor(m, *volume) |
+                       If(!m.ProjectOf(volume->app).written_uploads.empty(),
+                          kLosesData) |
+                       If(has_target && m.stack.faults.IsLost(target),
+                          kNeedsLost | kNoRoom)) ||
       !ran)
     return true;
   m.checks.Always("after a move, the former writer has ended",

@@ -8,6 +8,7 @@
 #include "core/marathon/placement/matcher.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/state/slots.h"
 
 namespace quorate::marathon {
 namespace {
@@ -27,6 +28,7 @@ void Add(const mesos::v1::InverseOffer& offer, Answer* answer) {
 void Maintenance::OnInverseOffers(
     const mesos::v1::scheduler::Event::InverseOffers& offers) {
   const std::set<std::string> pinned = AgentsWithResidents();
+  using mesos::v1::scheduler::Call;
   Call accept;
   Call decline;
   for (const mesos::v1::InverseOffer& offer : offers.inverse_offers()) {
@@ -117,7 +119,8 @@ void Maintenance::Apply() {
 void Maintenance::Apply(Instance& instance) {
   const bool evacuating =
       (instance.move_requested || evacuated_.contains(instance.agent->id)) &&
-      !HasLocalData(*instance.spec) && IsReplicated(*instance.spec);
+      !HasLocalData(*instance.spec) && IsReplicated(*instance.spec) &&
+      !StaysWithItsFiles(context_.state.WorkloadOf(instance), instance);
   if (evacuating != instance.evacuating)
     tracker_.SetEvacuating(instance, evacuating);
 }
@@ -130,6 +133,10 @@ std::set<std::string> Maintenance::AgentsWithResidents() const {
   }
   for (const auto& [id, copy] : context_.state.volume_copies) {
     if (copy.report && copy.report->users > 0) agents.insert(copy.agent->id);
+  }
+  for (const auto& [id, workload] : context_.state.workloads) {
+    if (workload.Wanted() == 0) continue;
+    for (const auto& [slot, home] : HomesBySlot(workload)) agents.insert(home);
   }
   return agents;
 }

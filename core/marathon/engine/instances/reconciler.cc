@@ -2,8 +2,11 @@
 
 #include <chrono>
 #include <functional>
+#include <set>
 #include <string>
 
+#include "core/marathon/state/slots.h"
+#include "core/marathon/state/suspects.h"
 #include "core/marathon/tasks/ids.h"
 
 namespace quorate::marathon {
@@ -51,6 +54,21 @@ void VisitWaitingVolumes(State& state, const TaskVisitor& visit) {
   }
 }
 
+// The master reports the retirement of an agent only for the tasks it knows.
+void VisitAwaitedAgents(const State& state, const TaskVisitor& visit) {
+  std::set<std::string> homes;
+  for (const auto& [id, workload] : state.workloads) {
+    for (const auto& [slot, home] : VacantHomes(workload)) {
+      if (state.agents.IsSilent(home)) homes.insert(home);
+    }
+    if (workload.instances.all().size() != 1) continue;
+    const Instance& only = workload.instances.all().begin()->second;
+    if (only.unreachable_since && HoldsSharedPath(workload, only))
+      visit(only.tasks.front().id, only.agent->id);
+  }
+  for (const std::string& home : homes) visit(kHomeProbe + home, home);
+}
+
 }  // namespace
 
 Reconciler::Reconciler(Context& context, CallQueue& calls)
@@ -77,6 +95,8 @@ void Reconciler::AskAboutWaitingVolumesLater() {
   volumes_ = context_.clock.RunAfter(kVolumesInterval, [this] {
     reconciler_.AskAbout(
         std::bind_front(VisitWaitingVolumes, std::ref(context_.state)));
+    reconciler_.AskAbout(
+        std::bind_front(VisitAwaitedAgents, std::cref(context_.state)));
     AskAboutWaitingVolumesLater();
   });
 }

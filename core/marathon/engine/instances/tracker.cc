@@ -255,6 +255,12 @@ void Tracker::OnStatus(const TaskStatus& status) {
     killer_.Repeat(task_id);
   Instance* instance = context_.state.FindByTask(task_id);
   if (instance == nullptr) return OnUnknownTask(status);
+  // The master has only forgotten the agent, which does not end the task.
+  if (status.state() == mesos::v1::TASK_UNKNOWN && IsHeld(*instance)) {
+    TaskStatus unreachable = status;
+    unreachable.set_state(mesos::v1::TASK_UNREACHABLE);
+    return OnStatus(unreachable);
+  }
   const auto task = std::ranges::find(instance->tasks, task_id, &Task::id);
   if (!IsTerminal(task->condition)) {
     OnTaskStatus(status, *instance, task - instance->tasks.begin());

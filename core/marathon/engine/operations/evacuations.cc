@@ -22,7 +22,9 @@
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/spec/service_policies.h"
+#include "core/marathon/state/obstacles.h"
 #include "core/marathon/state/replicas.h"
+#include "core/marathon/state/slots.h"
 #include "core/problems/remedies.h"
 #include "core/wire/evacuation/evacuation.h"
 
@@ -72,18 +74,45 @@ std::string WhyNeeded(const State& state, const Instance& instance) {
       AvailableElsewhere(workload, instance), "; --now stops it anyway");
 }
 
-// True if `spec` shares one network namespace with a service that has a volume.
+// True if `spec` shares one network namespace with a service that has a volume
+// or a changed upload.
 bool StaysWithPartner(const State& state, const RunSpec& spec) {
   const std::string name = NetworkOwnerOf(spec);
   const Workload* owner = state.FindWorkload(name.empty() ? spec.id : name);
   if (HasLocalData(spec) || owner == nullptr || !owner->active ||
       owner->active->instances != 1 || RunsOnEveryAgent(*owner->active))
     return false;
-  return (!name.empty() && HasLocalData(*owner->active)) ||
+  return (!name.empty() &&
+          (HasLocalData(*owner->active) || !HomesBySlot(*owner).empty())) ||
          std::ranges::any_of(SidecarsOf(state, owner->id),
                              [](const Workload* each) {
-                               return !NamedVolumesOf(*each->active).empty();
+                               return !NamedVolumesOf(*each->active).empty() ||
+                                      !HomesBySlot(*each).empty();
                              });
+}
+
+// Empty unless `instance` stays because of a changed upload of its own.
+std::string FileOf(const State& state, const Instance& instance) {
+  const Workload& workload = *state.FindWorkload(instance.spec->id);
+  return StaysWithItsFiles(workload, instance)
+             ? ChangedFileOn(workload, instance.agent->id)
+             : "";
+}
+
+void NoteResident(const State& state, const Instance& instance,
+                  wire::EvacuationReport& report) {
+  const std::string& id = instance.spec->id;
+  const std::string file = FileOf(state, instance);
+  std::string cause = "it shares the network of a service with data";
+  if (HasLocalData(*instance.spec)) cause = "its persistent volume is";
+  if (!file.empty()) cause = "it has changed the uploaded " + file;
+  report.add_notes(absl::StrCat(id, ": cannot move, because ", cause,
+                                " on the agent; ", instance.id,
+                                " is stopped last"));
+  if (AvailableElsewhere(*state.FindWorkload(id), instance) > 0) return;
+  report.add_notes(absl::StrCat(
+      "warning: ", id, " will be down until the agent is reactivated",
+      file.empty() ? ", or 'mesos volume move' has moved its data" : ""));
 }
 
 absl::string_view DrainStateOf(const State& state, const Instance& instance) {
@@ -92,7 +121,9 @@ absl::string_view DrainStateOf(const State& state, const Instance& instance) {
   if (RunsOnce(*instance.spec)) return "finishing";
   if (HasLocalData(*instance.spec))
     return ResidentDrainStateOf(state, instance);
-  if (StaysWithPartner(state, *instance.spec)) return "resident";
+  if (StaysWithPartner(state, *instance.spec) ||
+      !FileOf(state, instance).empty())
+    return "resident";
   if (availability == Availability::kFailing ||
       availability == Availability::kInactive) {
     return "failing";
@@ -168,6 +199,27 @@ void ReportVolumes(const State& state, const wire::EvacuationRequest& request,
                        ", which was deleted, stays on the host's disk"));
     } else {
       report.add_volumes(text);
+    }
+  }
+}
+
+// A changed upload protects its host as a volume does.
+void ReportChangedFiles(const State& state,
+                        const wire::EvacuationRequest& request,
+                        wire::EvacuationReport& report) {
+  const bool named = !report.has_denial();
+  const bool has_volumes = !report.volumes().empty();
+  for (const auto& [id, workload] : state.workloads) {
+    for (const std::string& agent_id : request.agent_ids()) {
+      const std::string path = ChangedFileOn(workload, agent_id);
+      if (path.empty()) continue;
+      report.add_volumes(named ? absl::StrCat("changed file ", path, " of ", id)
+                               : "changed file of an app");
+      if (has_volumes || report.has_file_advice()) continue;
+      report.set_file_advice(
+          named ? AdviceForWrittenFile(id, path,
+                                       ObstaclesOfAgent(state, agent_id))
+                : "see 'mesos status'");
     }
   }
 }
@@ -355,7 +407,15 @@ void Evacuations::SetDraining(const std::string& agent_id, bool draining) {
   }
 }
 
+// A drain begins with an inspection, which must know the latest changed files.
 void Evacuations::OnRequest(const Request& request) {
+  if (request.action() != Request::INSPECT) return Answer(request);
+  written_files_.RefreshOn(
+      {request.agent_ids().begin(), request.agent_ids().end()},
+      [this, request] { Answer(request); });
+}
+
+void Evacuations::Answer(const Request& request) {
   Report report;
   report.set_poll(request.poll());
   std::optional<std::string> principal;
@@ -371,23 +431,11 @@ void Evacuations::OnRequest(const Request& request) {
     report.set_error("Marathon is older than the masters; upgrade it");
   } else if (allowed.ok() || request.action() == Request::INSPECT) {
     Act(request, report);
-    if (allowed.ok() && request.action() != Request::WITHDRAW)
-      WarnOfWrittenFiles(request, report);
   }
   // The master kills what the report does not protect, so it must be current.
   context_.journal.ConfirmLeadership();
   calls_.Send(
       PrivateMessage(kToMaster, wire::kEvacuation, report.SerializeAsString()));
-}
-
-void Evacuations::WarnOfWrittenFiles(const Request& request,
-                                     Report& report) const {
-  for (const std::string& id : request.agent_ids()) {
-    for (const std::string& warning : written_files_.WarningsAbout(id)) {
-      if (report.notes_size() < wire::kMaxEvacuationLines)
-        report.add_notes(warning);
-    }
-  }
 }
 
 void Evacuations::Act(const Request& request, Report& report) {
@@ -396,7 +444,8 @@ void Evacuations::Act(const Request& request, Report& report) {
       if (!report.has_denial()) ReportApps(context_, request, report);
       for (const auto* each : ArrivalsOf(context_.state, transfers_, request))
         report.add_volumes("target of the transfer " + each->id());
-      return ReportVolumes(context_.state, request, report);
+      ReportVolumes(context_.state, request, report);
+      return ReportChangedFiles(context_.state, request, report);
     case Request::MOVE_VOLUMES:
       return MoveVolumes(request, report);
     case Request::MOVE_INSTANCES:
@@ -413,7 +462,7 @@ void Evacuations::Act(const Request& request, Report& report) {
       return Withdraw(request);
     case Request::RETIRE_BALANCER:
       // A balancer is named after its machine, which may have joined under
-      // another name. One of 3.1 does not report its address.
+      // another name. It may also have reported no address.
       absl::Status retired =
           hooks_.retire_balancer(request.host_name() + "-external");
       retired.Update(hooks_.retire_balancer(request.host_ip()));
@@ -438,19 +487,7 @@ void Evacuations::MoveInstances(const std::string& agent_id, Report& report) {
       ++apps[id].first;
       apps[id].second = reason;
     } else if (report.notes_size() < wire::kMaxEvacuationLines) {
-      report.add_notes(
-          absl::StrCat(id, ": cannot move, because ",
-                       HasLocalData(*instance->spec)
-                           ? "its persistent volume is"
-                           : "it shares the network of a service with a volume",
-                       " on the agent; ", instance->id, " is stopped last"));
-      if (AvailableElsewhere(context_.state.WorkloadOf(*instance), *instance) ==
-          0) {
-        report.add_notes(
-            absl::StrCat("warning: ", id,
-                         " will be down until the agent is reactivated, or "
-                         "'mesos volume move' has moved its data"));
-      }
+      NoteResident(context_.state, *instance, report);
     }
   }
   for (const auto& [id, app] : apps) {

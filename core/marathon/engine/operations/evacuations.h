@@ -43,7 +43,7 @@ class Evacuations {
   };
 
   Evacuations(Context& context, CallQueue& calls, Maintenance& maintenance,
-              Transfers& transfers, const WrittenFiles& written_files)
+              Transfers& transfers, WrittenFiles& written_files)
       : context_(context),
         calls_(calls),
         maintenance_(maintenance),
@@ -70,8 +70,8 @@ class Evacuations {
     io::Timer expiry;
   };
 
+  void Answer(const Request& request);
   void Act(const Request& request, Report& report);
-  void WarnOfWrittenFiles(const Request& request, Report& report) const;
   void MoveInstances(const std::string& agent_id, Report& report);
   void StopInstances(const std::string& agent_id, bool spares_global,
                      Report& report);
@@ -82,7 +82,7 @@ class Evacuations {
   CallQueue& calls_;
   Maintenance& maintenance_;
   Transfers& transfers_;
-  const WrittenFiles& written_files_;
+  WrittenFiles& written_files_;
   Hooks hooks_;
   std::map<std::string, VolumeMoves> volume_moves_;  // By operation.
 };

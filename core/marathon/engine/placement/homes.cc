@@ -6,11 +6,14 @@
 
 #include "core/marathon/engine/instances/failures.h"
 #include "core/marathon/engine/placement/launch_queue.h"
+#include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/placement/constraints.h"
+#include "core/marathon/planner/indexes.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/service_policies.h"
+#include "core/marathon/state/slots.h"
 
 namespace quorate::marathon {
 namespace {
@@ -37,22 +40,12 @@ std::vector<const Instance*> InstancesToSucceed(const Workload& workload) {
   return found;
 }
 
-// The agents with the changed uploads of the slots that have no instance.
 // Unlike a destination, such an agent is still known after a launch has failed
 // there.
 std::vector<std::string> AgentsWithWrittenUploads(const Workload& workload) {
   std::vector<std::string> agents;
-  const RunSpecPtr& spec = workload.active;
-  for (const auto& [slot, written] : workload.written_uploads) {
-    const auto holds_slot = [wanted = slot](const auto& each) {
-      return each.second.slot == wanted && !each.second.decommissioned &&
-             !each.second.inactive;
-    };
-    if (spec && IsReplicated(*spec) && !HasLocalData(*spec) &&
-        ContinuesAnyOf(*spec, written.digests) &&
-        std::ranges::none_of(workload.instances.all(), holds_slot))
-      agents.push_back(written.agent_id);
-  }
+  for (const auto& [slot, agent_id] : VacantHomes(workload))
+    agents.push_back(agent_id);
   return agents;
 }
 
@@ -79,10 +72,8 @@ void RememberHomes(Context& context, Workload& workload,
 }
 
 std::vector<std::string> PreferredAgents(const Workload& workload) {
-  if (workload.destinations.empty()) {
-    if (auto agents = AgentsWithWrittenUploads(workload); !agents.empty())
-      return agents;
-  }
+  if (auto agents = AgentsWithWrittenUploads(workload); !agents.empty())
+    return agents;
   if (!ReturnsHome(workload)) return workload.destinations;
   // A new instance gets the lowest vacated slot.
   if (!workload.destinations.empty()) return {workload.destinations.front()};
@@ -96,22 +87,39 @@ std::vector<std::string> PreferredAgents(const Workload& workload) {
   return homes;
 }
 
-bool MustReturnHome(const AgentTable& agents, const Workload& workload) {
-  return std::ranges::any_of(
-      AgentsWithWrittenUploads(workload), [&](const std::string& id) {
-        const KnownAgent* home = agents.Find(id);
-        return home != nullptr && home->listed && !home->closed &&
-               Constraints(workload.active->constraints)
-                   .Allow(*home->agent, {}) &&
-               std::ranges::count(PreferredAgents(workload), id) > 0;
-      });
+// The user has agreed to such a constraint, or to the move of a volume that the
+// service must follow.
+std::vector<std::string> AwaitedHomes(const State& state,
+                                      const Workload& workload) {
+  std::vector<std::string> homes = AgentsWithWrittenUploads(workload);
+  std::erase_if(homes, [&](const std::string& id) {
+    const KnownAgent* home = state.agents.Find(id);
+    if (home == nullptr) return false;
+    const RunSpec& spec = *workload.active;
+    return (home->registered &&
+            !Constraints(spec.constraints).Allow(*home->agent, {})) ||
+           (AwaitedNetworkOwner(state, workload).empty() &&
+            !KeepsSidecarsTogether(state, spec, *home->agent));
+  });
+  return homes;
+}
+
+int NextIndexOn(const State& state, const RunSpec& spec,
+                const Instance& instance) {
+  for (const auto& [index, home] : VacantHomes(*state.FindWorkload(spec.id))) {
+    if (index >= 1 && home == instance.agent->id) return index;
+  }
+  return NextIndex(state, spec, instance.id);
 }
 
 void UseDestination(Context& context, Workload& workload,
                     const std::string& agent_id) {
   std::vector<std::string>& all = workload.destinations;
+  const bool is_in_order =
+      ReturnsHome(workload) &&
+      std::ranges::count(AgentsWithWrittenUploads(workload), agent_id) == 0;
   const auto used =
-      ReturnsHome(workload) ? all.begin() : std::ranges::find(all, agent_id);
+      is_in_order ? all.begin() : std::ranges::find(all, agent_id);
   if (used == all.end()) return;
   all.erase(used);
   context.Save(workload);

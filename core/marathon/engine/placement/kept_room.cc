@@ -9,6 +9,7 @@
 #include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
+#include "core/marathon/state/slots.h"
 #include "core/volume_protocol/import.h"
 
 namespace quorate::marathon {
@@ -22,6 +23,7 @@ std::set<std::string> AgentsOfSuccessors(const State& state,
     if (instance.decommissioned) agents.insert(instance.agent->id);
   }
   if (!workload.queue) return agents;
+  for (const auto& [slot, home] : VacantHomes(workload)) agents.insert(home);
   const RunSpec& spec = *workload.active;
   const std::vector<int> indexes =
       HasReplicaVolumes(spec) ? VacantReplicas(workload, spec) : std::vector{0};
@@ -49,6 +51,7 @@ bool NeedsFormerRoom(const State& state, const Workload& workload) {
   if (HasPersistentVolumes(*workload.active)) return false;
   const bool is_upgraded = workload.replacing && workload.versions.size() > 1;
   return (is_upgraded && workload.instances.Live() == 0) ||
+         !VacantHomes(workload).empty() ||
          std::ranges::any_of(NamedVolumesOf(*workload.active),
                              [&](const std::string& name) {
                                return state.FindVolume(name) != nullptr;

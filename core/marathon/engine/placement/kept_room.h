@@ -14,8 +14,9 @@
 
 namespace quorate::marathon {
 
-// True if its next instance is tied to the agent of a named volume, or if an
-// upgrade has stopped its last one. Such a launch precedes those of other apps.
+// True if its next instance is tied to the agent of a named volume or a changed
+// upload, or if an upgrade has stopped its last one. Such a launch precedes
+// those of other apps.
 bool NeedsFormerRoom(const State& state, const Workload& workload);
 
 // The room of the successors that cannot be launched yet, because they wait for

@@ -16,7 +16,6 @@
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/health/monitor.h"
-#include "core/marathon/planner/indexes.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/image_check.h"
 #include "core/marathon/spec/modes.h"
@@ -222,12 +221,14 @@ void Launcher::Serve(Candidate& candidate, RoleOffers& offers) {
   Spreader::Result result =
       LaunchNew(candidate, offers.pool, wanted - launched, /*may_share=*/false);
   launched += result.launched;
+  const int unbound =
+      wanted - launched -
+      static_cast<int>(AwaitedHomes(context_.state, workload).size());
   if (launched == wanted) {
     workload.shares_from.reset();
-  } else if (result.held_back == 0 && candidate.could_share &&
+  } else if (unbound > 0 && result.held_back == 0 && candidate.could_share &&
              HasWaitedToShare(candidate)) {
-    result = LaunchNew(candidate, offers.pool, wanted - launched,
-                       /*may_share=*/true);
+    result = LaunchNew(candidate, offers.pool, unbound, /*may_share=*/true);
     launched += result.launched;
   }
   if (launched == wanted) return Withdraw(workload);
@@ -242,7 +243,6 @@ void Launcher::Serve(Candidate& candidate, RoleOffers& offers) {
 
 // Starts the wait if it has not begun. At its end, the declined offers return.
 bool Launcher::HasWaitedToShare(Candidate& candidate) {
-  if (MustReturnHome(context_.state.agents, *candidate.workload)) return false;
   const io::Instant now = context_.clock.Now();
   std::optional<io::Instant>& from = candidate.workload->shares_from;
   if (!from) from = now + kWaitBeforeSharing;
@@ -455,7 +455,7 @@ void Launcher::Launch(Candidate& candidate, OfferSlot& slot, std::string id,
   if (replica == 0 && IsIndexed(*spec)) {
     instance.index = RunsOnce(*spec)
                          ? workload.finished_runs + 1
-                         : NextIndex(context_.state, *spec, instance.id);
+                         : NextIndexOn(context_.state, *spec, instance);
     if (HasPersistentVolumes(*spec))
       reservations_.SetIndex(instance.id, instance.index);
   }

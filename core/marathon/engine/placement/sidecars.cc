@@ -6,6 +6,7 @@
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/service_policies.h"
+#include "core/marathon/state/slots.h"
 #include "core/overlay/names.h"
 
 namespace quorate::marathon {
@@ -97,6 +98,10 @@ bool KeepsSidecarsTogether(const State& state, const RunSpec& spec,
       if (const VolumeCopy* copy = state.FindVolume(name))
         return copy->agent->id == agent.id;
     }
+  }
+  for (const Workload* sidecar : SidecarsOf(state, spec.id)) {
+    if (const auto homes = HomesBySlot(*sidecar); !homes.empty())
+      return homes.begin()->second == agent.id;
   }
   return true;
 }

@@ -17,10 +17,14 @@
 #include "core/marathon/engine/deployments/early_pulls.h"
 #include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/placement/offer_demand.h"
+#include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/engine/volumes/missing_migrations.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/reservations.h"
+#include "core/marathon/engine/volumes/written_files.h"
+#include "core/marathon/spec/networking.h"
+#include "core/marathon/state/slots.h"
 #include "core/problems/remedies.h"
 #include "core/scheduler/call_queue.h"
 #include "core/volume_protocol/inquiry/channel.h"
@@ -82,6 +86,29 @@ const char* ObstacleToRestart(const State& state,
   return record.restarts() < kMaxTransferRestarts
              ? nullptr
              : "Marathon's leader has changed too often";
+}
+
+// A move takes no changed upload along, neither that of a user nor that of a
+// service which shares a user's network.
+absl::Status CheckChangedFiles(const State& state, const MovableVolume& volume,
+                               const Agent& source) {
+  for (const Workload* user : volume.Workloads()) {
+    std::string owner = NetworkOwnerOf(*user->active);
+    if (owner.empty()) owner = user->id;
+    std::vector<const Workload*> moved = SidecarsOf(state, owner);
+    moved.insert(moved.end(), {user, state.FindWorkload(owner)});
+    for (const Workload* each : moved) {
+      const std::string path = each ? ChangedFileOn(*each, source.id) : "";
+      if (path.empty()) continue;
+      return client::Because(
+          client::kLosesDataCode,
+          absl::FailedPreconditionError(absl::StrCat(
+              each->id, " would lose what it has written to ", path, "; ",
+              AdviceForWrittenFile(each->id, path),
+              "; to drop it, run 'mesos volume move' with --force")));
+    }
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -256,6 +283,11 @@ absl::Status Transfer::CheckCopies() const {
 
 absl::StatusOr<bool> Transfer::Advance() {
   RETURN_IF_ERROR(CheckCopies());
+  if (record_.kind() == TransferRecord::MOVE && !record_.force() && !holds_ &&
+      !record_.switched()) {
+    RETURN_IF_ERROR(CheckChangedFiles(context_.engine.state, *volume_,
+                                      *volume_->AgentOf(record_.source())));
+  }
   if (server_) RETURN_IF_ERROR(server_->Poll().status());
   if (snapshot_) RETURN_IF_ERROR(snapshot_->Poll());
   // AwaitJobs and StopUsers each judge a silent agent themselves.

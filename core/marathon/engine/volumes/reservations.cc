@@ -13,7 +13,9 @@
 #include "core/base/mutation.h"
 #include "core/marathon/engine/instances/status.h"
 #include "core/marathon/engine/volumes/missing_migrations.h"
+#include "core/marathon/engine/volumes/written_files.h"
 #include "core/marathon/spec/residency.h"
+#include "core/marathon/state/slots.h"
 #include "core/marathon/tasks/ids.h"
 #include "io/status_macros.h"
 
@@ -253,14 +255,19 @@ int Reservations::OnLaunch(const RunSpec& spec, const std::string& id,
 }
 
 void Reservations::OnStatus(const TaskStatus& status) {
+  const bool is_retired = status.state() == mesos::v1::TASK_GONE_BY_OPERATOR;
+  if (is_retired || status.task_id().value().starts_with(kHomeProbe)) {
+    for (const std::string& role :
+         ReleaseHome(context_, status.agent_id().value(), is_retired))
+      demand_.Revive(role);
+  }
   auto& all = context_.state.reservations;
   if (all.empty()) return;
   const auto parts = ParseTaskId(status.task_id().value());
   const auto it = parts ? all.find(parts->instance_id) : all.end();
   if (it == all.end()) return;
   Reservation& reservation = it->second;
-  if (status.state() == mesos::v1::TASK_GONE_BY_OPERATOR &&
-      !reservation.away() &&
+  if (is_retired && !reservation.away() &&
       status.agent_id().value() == reservation.agent->id) {
     return OnAgentGone(reservation);
   }

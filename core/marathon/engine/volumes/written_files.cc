@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/state/slots.h"
 #include "core/problems/remedies.h"
 #include "core/volume_protocol/inquiry/channel.h"
 #include "core/volume_protocol/inquiry/inquiry.pb.h"
@@ -38,6 +38,18 @@ bool HasInstanceInSlot(const Workload& workload, int slot) {
   return std::ranges::any_of(workload.instances.all(), [&](const auto& each) {
     return each.second.slot == slot;
   });
+}
+
+// The connected agent that has replaced this one on its host, or "".
+std::string SuccessorOf(const AgentTable& agents, const std::string& agent_id) {
+  const KnownAgent* former = agents.Find(agent_id);
+  if (former == nullptr || former->registered) return "";
+  for (const auto& [id, known] : agents.all()) {
+    if (known.listed && known.agent->hostname == former->agent->hostname &&
+        known.agent->port == former->agent->port)
+      return id;
+  }
+  return "";
 }
 
 }  // namespace
@@ -88,6 +100,7 @@ WrittenFiles::Changes WrittenFiles::Poll(const Workload& workload) {
   const WritableUploads writable = WritableUploadsOf(*workload.active);
   if (writable.empty()) return changes;
   const std::set<std::string> live = Follow(workload);
+  const std::map<int, std::string> vacant = VacantHomes(workload);
   const std::string prefix = workload.id + " ";
   for (auto next = findings_.lower_bound(prefix);
        next != findings_.end() && next->first.starts_with(prefix);) {
@@ -104,8 +117,11 @@ WrittenFiles::Changes WrittenFiles::Poll(const Workload& workload) {
       finding.has_ended = true;
       ExpireAfter(key, kEndedFindingLifetime);
     }
+    const bool is_awaited = finding.has_ended && workload.Wanted() > 0 &&
+                            vacant.contains(finding.slot) &&
+                            vacant.at(finding.slot) == finding.agent_id;
     for (const std::string& path : finding.paths) {
-      if (!writable.contains(path)) continue;
+      if (is_awaited || !writable.contains(path)) continue;
       (finding.has_ended ? changes.left_behind[finding.agent_id] : changes.live)
           .insert(path);
     }
@@ -114,23 +130,45 @@ WrittenFiles::Changes WrittenFiles::Poll(const Workload& workload) {
   return changes;
 }
 
+void WrittenFiles::AskNow(const Workload& workload,
+                          std::set<std::string>& awaited) {
+  if (!calls_.subscribed() || !workload.active ||
+      WritableUploadsOf(*workload.active).empty())
+    return;
+  for (const std::string& key : Follow(workload)) {
+    Finding& finding = findings_.at(key);
+    if (context_.state.agents.IsSilent(finding.agent_id)) continue;
+    finding.next_question = io::Instant::min();
+    awaited.insert(key);
+  }
+  Poll(workload);
+}
+
 void WrittenFiles::Refresh(const std::string& id, std::function<void()> done) {
   std::set<std::string> awaited;
   const auto& all = context_.state.workloads;
   for (auto each = all.lower_bound(id);
        each != all.end() && each->first.starts_with(id); ++each) {
-    const Workload& workload = each->second;
-    if (!calls_.subscribed() || !IsWithin(workload.id, id) ||
-        !workload.active || WritableUploadsOf(*workload.active).empty())
-      continue;
-    for (const std::string& key : Follow(workload)) {
-      Finding& finding = findings_.at(key);
-      if (context_.state.agents.IsSilent(finding.agent_id)) continue;
-      finding.next_question = io::Instant::min();
-      awaited.insert(key);
-    }
-    Poll(workload);
+    if (IsWithin(each->first, id)) AskNow(each->second, awaited);
   }
+  Await(std::move(awaited), std::move(done));
+}
+
+void WrittenFiles::RefreshOn(const std::set<std::string>& agent_ids,
+                             std::function<void()> done) {
+  const auto is_there = [&](const auto& each) {
+    return agent_ids.contains(each.second.agent->id);
+  };
+  std::set<std::string> awaited;
+  for (const auto& [id, workload] : context_.state.workloads) {
+    if (std::ranges::any_of(workload.instances.all(), is_there))
+      AskNow(workload, awaited);
+  }
+  Await(std::move(awaited), std::move(done));
+}
+
+void WrittenFiles::Await(std::set<std::string> awaited,
+                         std::function<void()> done) {
   if (awaited.empty()) return done();
   const auto entry = refreshing_.emplace(refreshing_.end());
   entry->awaited = std::move(awaited);
@@ -167,25 +205,6 @@ void WrittenFiles::Store(const Finding& finding) {
   context_.Save(*workload);
 }
 
-std::vector<std::string> WrittenFiles::WarningsAbout(
-    const std::string& agent_id) const {
-  std::vector<std::string> warnings;
-  for (const auto& [key, finding] : findings_) {
-    const Workload* workload = context_.state.FindWorkload(finding.spec->id);
-    if (finding.agent_id != agent_id || finding.paths.empty() ||
-        workload == nullptr || !workload->active ||
-        WritableUploadsOf(*workload->active).empty())
-      continue;
-    warnings.push_back(absl::StrCat(
-        "warning: ", workload->id, " has changed the uploaded ",
-        absl::StrJoin(finding.paths, ", "),
-        ", and starts without that on any other host; the change stays on ",
-        context_.state.agents.NameOf(agent_id),
-        " for a week, in provisioner/written of the agent's work directory"));
-  }
-  return warnings;
-}
-
 void WrittenFiles::OnAnswer(const std::string& agent_id,
                             const volumes::Answer& answer) {
   absl::string_view key = answer.id();
@@ -203,6 +222,28 @@ void WrittenFiles::OnAnswer(const std::string& agent_id,
   found->second.outlasts_upgrade = !answer.volumes().empty();
   Store(found->second);
   if (has_ended && answer.written().empty()) findings_.erase(found);
+}
+
+std::set<std::string> ReleaseHome(Context& context, const std::string& agent_id,
+                                  bool is_retired) {
+  const auto is_there = [&](const auto& each) {
+    return each.second.agent_id == agent_id;
+  };
+  std::set<std::string> roles;
+  const std::string successor =
+      is_retired ? "" : SuccessorOf(context.state.agents, agent_id);
+  if (!is_retired && successor.empty()) return roles;
+  for (auto& [id, workload] : context.state.workloads) {
+    if (std::ranges::none_of(workload.written_uploads, is_there)) continue;
+    if (is_retired) std::erase_if(workload.written_uploads, is_there);
+    for (auto& each : workload.written_uploads) {
+      if (is_there(each)) each.second.agent_id = successor;
+    }
+    context.Save(workload);
+    context.Touch(workload);
+    if (workload.active) roles.insert(workload.active->role);
+  }
+  return roles;
 }
 
 bool OutlastsUpgrade(const WrittenUploads& written) {

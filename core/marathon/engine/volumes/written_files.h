@@ -12,7 +12,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "core/marathon/engine/context.h"
 #include "core/problems/remedies.h"
@@ -47,8 +46,9 @@ class WrittenFiles {
   // agents have answered or kMaxRefreshTime has passed, and during this call if
   // there is nothing to ask.
   void Refresh(const std::string& id, std::function<void()> done);
-  // The warnings for a drain of the agent.
-  std::vector<std::string> WarningsAbout(const std::string& agent_id) const;
+  // The same for the services that have an instance on one of these agents.
+  void RefreshOn(const std::set<std::string>& agent_ids,
+                 std::function<void()> done);
   // Ignores an answer to any other question.
   void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
 
@@ -73,6 +73,8 @@ class WrittenFiles {
 
   // Has a finding for each live instance that may write, and returns the keys.
   std::set<std::string> Follow(const Workload& workload);
+  void AskNow(const Workload& workload, std::set<std::string>& awaited);
+  void Await(std::set<std::string> awaited, std::function<void()> done);
   void ExpireAfter(const std::string& key, io::Duration lifetime);
   void Ask(const std::string& key, Finding& finding);
   void Store(const Finding& finding);
@@ -82,6 +84,12 @@ class WrittenFiles {
   std::map<std::string, Finding> findings_;  // By "APP TASK".
   std::list<Refreshing> refreshing_;
 };
+
+// Updates the records of the changes on an agent that the master no longer has.
+// They are given up if an operator has retired it, and otherwise pass to a new
+// agent on the same host. Returns the roles of the services that this concerns.
+std::set<std::string> ReleaseHome(Context& context, const std::string& agent_id,
+                                  bool is_retired);
 
 // False if the agent that has reported these changes keeps them only for the
 // same definition, as agents before 4.0 do.
