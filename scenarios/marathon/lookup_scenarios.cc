@@ -168,8 +168,7 @@ SCENARIO(Lookups, EqualUploadsAreStoredOnceAndADryRunChecksTheRoom) {
   s.Expect("deploy /shop");
 }
 
-// A leader of 3.1 finds no other copy.
-SCENARIO(Lookups, EachAppHasItsOwnUploadWhileThereIsRoom) {
+SCENARIO(Lookups, AProjectHasOneCopyOfAnUploadAlsoWhileThereIsRoom) {
   marathon::MarathonOptions options;
   options.engine.max_file_bytes = 500'000;
   LookupSetup s(world, options);
@@ -181,7 +180,9 @@ SCENARIO(Lookups, EachAppHasItsOwnUploadWhileThereIsRoom) {
   s.Expect("deploy /shop");
   s.Write(user("a") + user("b") + user("c"));
   s.Expect("deploy /shop");
-  s.Expect("deploy /shop --project=other --dry-run", 1, "--max_file_bytes");
+  // A copy for each service would leave room for only one more.
+  s.Expect("deploy /shop --project=other");
+  s.Expect("deploy /shop --project=third");
 }
 
 SCENARIO(Lookups, AnEditedImageLeavesTheDigestAndLosesNoDataUntold) {

@@ -1,5 +1,5 @@
-// Drains and rebalancings: first as a client of version 3.1 runs them, and then
-// as stored operations.
+// Drains and rebalancings: first as a client runs them, and then as stored
+// operations.
 
 #include <algorithm>
 #include <optional>
@@ -457,7 +457,6 @@ SCENARIO(StoredDrain, AnAppThatCrashesAnywayDoesNotHoldIt) {
   EXPECT_NOW(AwaitDrainEnd(world, c).state() == HostOperation::SUCCEEDED);
 }
 
-// A leader of version 3.1 leaves the record alone, as masters that are down do.
 SCENARIO(StoredDrain, OneThatNobodyHasRunForLongResumesOnlyIfThatIsSafe) {
   MarathonCluster c(world, 1);
   sim::AgentNode& agent = CrowdOneAgent(world, c, "'instances': 1");

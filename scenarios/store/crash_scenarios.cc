@@ -81,9 +81,8 @@ SCENARIO(Crash, TheFlagLeavesTheZnodeToItsSession) {
   EXPECT_NOW(c.Replace(&FrameworkHostNode::Kill) > 6s);
 }
 
-// Release 3.4 acts as this one does without the flag. Here only the last in
-// line has it.
-SCENARIO(Crash, AnySurvivorActsForOlderPeers) {
+// Only the last in line has the flag.
+SCENARIO(Crash, AnySurvivorActsForPeersWithoutFastFailover) {
   Standbys c(world);
   c.RestartWith([](auto& flags) { flags.store.zk_fast_failover = false; });
   FrameworkHostNode& upgraded = c.group.Other(c.group.AwaitLeader());
