@@ -4,7 +4,10 @@
 serves() { [ "$(curl -s -m 5 http://203.0.113.10:8000/)" = hello ]; }
 resolves() { getent ahostsv4 "$1" | grep -q '^203.0.113.10 '; }
 lacks() { ! grep -q "$@"; }
+enforces() { grep -qx "$1 (enforce)" /sys/kernel/security/apparmor/profiles; }
 in_service() { mesos exec --timeout=1mins "$@" </dev/null; }
+# Prints the error with which a service opens a socket through socketcall, or 0.
+socket_error() { in_service "$1" sh -c "/probes/$2; echo \$?" | tr -dc 0-9; }
 
 cd /root || exit
 if [ ! -e installed ]; then
@@ -22,8 +25,15 @@ if [ ! -e installed ]; then
   check "it serves" await serves
   check "the host's profile stays out of the container" \
     in_service /shop/web /usr/sbin/unbound
-  check "the containers' profile forbids nothing" in_service /shop/tools sh -ec '
-    grep quorate-container /proc/1/attr/current
+  check "the default profile is loaded" enforces quorate-container
+  check "the open profile is loaded" enforces quorate-container-open
+  # AppArmor answers with EACCES, which is 13, and seccomp would with EPERM.
+  check "a container can open AF_INET" test "$(socket_error /shop/web inet)" = 0
+  check "AppArmor denies AF_ALG" test "$(socket_error /shop/web alg)" = 13
+  check "AppArmor denies AF_VSOCK" test "$(socket_error /shop/web vsock)" = 13
+  check "the open profile allows AF_ALG" test "$(socket_error /shop/tools alg)" -ne 13
+  check "the open profile forbids nothing" in_service /shop/tools sh -ec '
+    grep quorate-container-open /proc/1/attr/current
     mount -t tmpfs none /tmp; mount --bind /bin /site; mount -o remount,ro /tmp
     mount --make-rshared /tmp; umount /site; unshare -Urn ip link set lo up
     sleep 9 & cat /proc/$!/environ >/dev/null; kill $!'

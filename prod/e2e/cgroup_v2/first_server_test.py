@@ -56,7 +56,10 @@ storage: {filesystem: {rootdirectory: /root/registry}}
 APP = registry.tar(
     registry.Entry("site/index.html", b"hello"),
     registry.Entry("usr/sbin/unbound", b"#!/bin/sh\ncat /site/index.html\n",
-                   0o755))
+                   0o755),
+    *(registry.Entry("probes/" + name, registry.socketcall_probe(*kind), 0o755)
+      for name, kind in {"inet": (2, 1), "alg": (38, 5),
+                         "vsock": (40, 1)}.items()))
 MASKED = "unbound", "docker-registry", "serial-getty@ttyS0"
 
 
