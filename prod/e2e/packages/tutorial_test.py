@@ -20,6 +20,10 @@ MASTERS = {"master%d" % i: "10.0.0.%d" % i for i in (1, 2, 3)}
 AGENTS = {"agent%d" % i: "10.0.1.%d" % i for i in (1, 2, 3)}
 ADDRESSES = {**MASTERS, **AGENTS}
 WITH, WITHOUT = "With ZooKeeper", "2. Connect the hosts"
+PUBLIC = "Public addresses"
+# A reader's own addresses for those of the page: 10.0.1.3 is 203.0.113.13.
+PUBLIC_PREFIXES = {"10.0.0.": "203.0.113.", "10.0.1.": "203.0.113.1",
+                   "10.0.2.": "203.0.113.2"}
 ON_DEBIAN_13 = ("master1", "agent1", "agent2")
 
 
@@ -35,13 +39,33 @@ def setUpModule():
 
 
 class TutorialTest(unittest.TestCase):
-    def test_with_zookeeper(self):
+    prefixes = {}
+
+    def test_with_zookeeper_on_public_addresses(self):
+        self.prefixes = PUBLIC_PREFIXES
         self.boot(dict.fromkeys(MASTERS, "zookeeper"))
-        self.follow(WITH, skipped=WITHOUT)
+        self.follow(WITH, skipped={WITHOUT})
+        self.assert_a_stranger_is_refused()
 
     def test_without_zookeeper(self):
         self.boot(dict.fromkeys(ON_DEBIAN_13, debian_trees.DEBIAN_13))
-        self.follow(WITHOUT, skipped=WITH)
+        self.follow(WITHOUT, skipped={WITH, PUBLIC})
+
+    def own(self, text):
+        """`text` with the reader's addresses."""
+        for of_page, prefix in self.prefixes.items():
+            text = text.replace(of_page, prefix)
+        return text
+
+    def plug(self, name, ip):
+        """A public host has no private address, but a route to this process."""
+        host = self.network.host(name, self.own(ip))
+        if self.prefixes:
+            for where, to, device in ((host, hosts.OPERATOR_IP, "eth0"),
+                                      (hosts.OPERATOR, host.ip, "bridge0")):
+                where.run(["ip", "route", "replace", to, "dev", device]
+                          ).check_returncode()
+        return host
 
     def boot(self, trees):
         """`trees` names those of the hosts that are not a plain Debian 12."""
@@ -51,10 +75,11 @@ class TutorialTest(unittest.TestCase):
         self.addCleanup(self.network.close)
         self.addCleanup(self.network.unplug_all)
         server = self.enterContext(subprocess.Popen(
-            self.network.host("repository", "10.0.2.1").argv(
+            self.plug("repository", "10.0.2.1").argv(
                 ["busybox", "httpd", "-f", "-h", str(SERVED)])))
         self.addCleanup(server.kill)
         self.machines = {}
+        self.ips = {name: self.own(ip) for name, ip in ADDRESSES.items()}
         for name, ip in ADDRESSES.items():
             tree = debian_trees.tree(trees.get(name, debian_trees.DEBIAN_12))
             host = machine.Machine(name, tree, directory / name)
@@ -62,7 +87,7 @@ class TutorialTest(unittest.TestCase):
             self.addCleanup(support.save_journal, self, host)
             self.machines[name] = host
             host.upload([SERVED / "quorate" / repository.PUBLIC_KEY])
-            host.boot(self.network.host(name, ip).path)
+            host.boot(self.plug(name, ip).path)
 
     def say(self, text):
         print("%4.0f s  %s" % (time.monotonic() - self.started, text),
@@ -75,9 +100,10 @@ class TutorialTest(unittest.TestCase):
         names = {"each host": ADDRESSES, "each master": MASTERS,
                  "each agent": AGENTS,
                  "any master": self.running(MASTERS)[:1]}[block.place]
+        script = self.own(block.script)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             return "".join(pool.map(
-                lambda name: self.machines[name].run(block.script), names))
+                lambda name: self.machines[name].run(script), names))
 
     def step(self, heading, until=None):
         """Runs the next block, and repeats it until `until` accepts its output.
@@ -90,24 +116,24 @@ class TutorialTest(unittest.TestCase):
         return eventually(lambda: until(self.run_block(block)))
 
     def urls(self, port, path):
-        return ["http://%s:%d%s" % (MASTERS[name], port, path)
+        return ["http://%s:%d%s" % (self.ips[name], port, path)
                 for name in self.running(MASTERS)]
 
     def leader(self):
         state = get_json(self.urls(5050, "/state")[0])
-        return next(name for name, ip in MASTERS.items()
-                    if state["leader"] == "master@%s:5050" % ip)
+        return next(name for name in MASTERS
+                    if state["leader"] == "master@%s:5050" % self.ips[name])
 
     def assert_agents(self, names):
         agents = get_json(self.urls(5050, "/slaves")[0])["slaves"]
         self.assertEqual(sorted(a["hostname"] for a in agents if a["active"]),
-                         [AGENTS[name] for name in names])
+                         [self.ips[name] for name in names])
 
     def assert_serves(self, version):
         """Three healthy instances on live agents, and only those, answer
         through each load balancer."""
         app = get_json(self.urls(8080, "/v2/apps/web")[0])["app"]
-        live = [AGENTS[name] for name in self.running(AGENTS)]
+        live = [self.ips[name] for name in self.running(AGENTS)]
         expected = {
             "version %d on %s:%d\n" % (version, task["host"], task["ports"][0])
             for task in app["tasks"] if task["host"] in live
@@ -116,13 +142,26 @@ class TutorialTest(unittest.TestCase):
         for url in self.urls(10000, "/"):
             self.assertEqual({get(url) for _ in range(30)}, expected, url)
 
+    def assert_a_stranger_is_refused(self):
+        def status(name, port):
+            return self.network.hosts["repository"].run(
+                ["curl", "-so", "/dev/null", "-w", "%{http_code}",
+                 "http://%s:%d/" % (self.ips[name], port)]).stdout
+
+        self.assertEqual(status("master1", 10000), "200")
+        for name, port in (("master1", 5050), ("master1", 8080),
+                           ("master1", 4400), ("agent1", 5051)):
+            eventually(lambda: self.assertEqual(status(name, port), "403"))
+
     def follow(self, variant, skipped):
         first, *rest = (b for b in tutorial.blocks(tutorial.BY_HAND)
-                        if b.heading != skipped)
+                        if b.heading not in skipped)
         self.blocks = [first, *sorted(rest, key=lambda b: b.heading != variant)]
         self.step("Add the repository")
         self.step(variant)
         self.step(variant)
+        if PUBLIC not in skipped:
+            self.step(PUBLIC)
         self.start_the_cluster()
         self.run_an_app_and_a_job()
         self.balance_and_upgrade()
@@ -132,8 +171,9 @@ class TutorialTest(unittest.TestCase):
     def start_the_cluster(self):
         def is_whole(output):
             self.assertIn("healthy", output)
-            self.assertEqual(set(re.findall(r"10\.0\.1\.\d", output)),
-                             set(AGENTS.values()))
+            self.assertEqual(
+                set(re.findall(re.escape(self.own("10.0.1.")) + r"\d", output)),
+                {self.ips[name] for name in AGENTS})
 
         self.step("Start the cluster")
         self.step("Start the cluster")
@@ -170,9 +210,9 @@ class TutorialTest(unittest.TestCase):
 
     def lose_two_hosts(self):
         leader = self.leader()
-        self.assertIn(MASTERS[leader], self.step("Lose two hosts"))
+        self.assertIn(self.ips[leader], self.step("Lose two hosts"))
         task = get_json(self.urls(8080, "/v2/apps/web/tasks")[0])["tasks"][0]
-        agent = next(name for name in AGENTS if AGENTS[name] == task["host"])
+        agent = next(name for name in AGENTS if self.ips[name] == task["host"])
         # A host without power does not close its connections.
         for name in (leader, agent):
             self.network.isolate(self.network.hosts[name])
@@ -189,7 +229,7 @@ class TutorialTest(unittest.TestCase):
         for name in (leader, agent):
             self.machines[name].boot(self.network.hosts[name].path)
         eventually(lambda: self.machines[leader].run(
-            "mesos quorum --master=%s:5050" % MASTERS[leader]))
+            "mesos quorum --master=%s:5050" % self.ips[leader]))
         eventually(lambda: self.assert_agents(AGENTS))
         eventually(lambda: self.assert_serves(2))
         self.say("both hosts are back")
