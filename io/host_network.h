@@ -6,6 +6,7 @@
 // * inspect: prints {"routes": ..., "links": ..., "unrouted": ...}, from
 //   `ip -j`. The last has the links from before "up" turned forwarding on.
 // * up: makes the devices and the given guard table. Prints WireGuard's key.
+//   Turning encryption on or off keeps the tunnel's device and its routes.
 // * check: fails if anything of ours has gone.
 // * rules, routes, forwarding: run `nft -f`, `ip -batch` and `bridge -batch`.
 // * bridge_rules: runs `nft -f`. If the kernel lacks them, "firewall" warns.
@@ -25,7 +26,12 @@
 //   the service's address and lead to none of the backends.
 // * firewall RANGE BRIDGE: admits the tasks' traffic where iptables drops it by
 //   policy. Prints any obstacle that remains.
-// * try_encryption: fails if WireGuard could not start. Changes nothing.
+// * try_encryption DEVICE ADDRESS MTU KEY_FILE: starts WireGuard beside the
+//   clear tunnel, and sends a datagram through it to the tunnel's port of each
+//   given peer. Prints the key, and then the set `heard`.
+// * remove_wireguard: removes its device, if there is one.
+// * guard_ports TABLE: runs `nft -f`, unless the table has these rules already.
+//   Without input, it removes that table. It needs no cluster network.
 
 #ifndef QUORATE_IO_HOST_NETWORK_H_
 #define QUORATE_IO_HOST_NETWORK_H_

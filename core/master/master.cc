@@ -163,7 +163,7 @@ struct MasterComponents {
             context, leadership.leadership_state(),
             [this, &leadership] { return Report(leadership); }, proxy,
             scheduler_api, operator_api, files),
-        maintenance(context, offers, tasks, agents, endpoints),
+        maintenance(context, offers, agents, endpoints),
         handover(context, leadership, endpoints),
         tokens(context, [&own_tokens] { own_tokens.Renew(); }),
         token_routes(context, endpoints, tokens),
@@ -278,7 +278,7 @@ struct MasterComponents {
     AddTokenProblems(context, out);
     AddKeyProblems(context, out);
     images.AddProblems(out);
-    account_routes->older_daemons().AddProblems(out);
+    AddReleaseProblems(context, hosts, out);
     for (const auto& each : settings.Differences()) {
       if (!each.failed) continue;
       out.push_back({"settings_failed", "host:" + each.host,
@@ -461,6 +461,9 @@ class Master::Core final : public Leadership::Listener {
         options_.proxy_to_leader ? &proxy_ : nullptr, files_, tokens_,
         authority_, own_hosts_);
     own_hosts_.AddRoute(components_->endpoints);
+    components_->context.trusted_networks = [this] {
+      return own_hosts_.Networks();
+    };
     components_->context.start_time = start_time_;
     components_->context.security = &security_;
     AddTicketRoutes(components_->endpoints, components_->context, teams_);

@@ -152,6 +152,17 @@ table ip $TABLE {
 }
 )";
 
+// This chain follows those of any firewall, so it hears only what the tunnel
+// would receive through WireGuard.
+constexpr char kTrialChain[] = R"(table ip $TABLE {
+  set heard { type ipv4_addr; flags dynamic,timeout; timeout 20s; size 65535; }
+  chain trial {
+    type filter hook input priority 10000;
+    iifname "$WIREGUARD" udp dport $PORT update @heard { ip saddr }
+  }
+}
+)";
+
 // Matches a flow to a published UDP port whose instance is on another host.
 constexpr char kRelayed[] =
     R"(oifname "$DEVICE" meta l4proto udp ct status dnat ct original ip daddr != $RANGE)";
@@ -200,16 +211,12 @@ bool IsPlainInterface(absl::string_view name) {
          });
 }
 
-// Bridges and tunnels belong to programs such as Docker or a VPN, which may
-// turn forwarding on later for their own traffic.
-std::vector<std::string> EthernetLinks(const json::Value& links) {
+std::vector<std::string> VethUplinks(const json::Value& links) {
   std::vector<std::string> names;
   for (const json::Value& link : links.items()) {
     const absl::string_view name = link["ifname"].AsString();
-    const absl::string_view kind = link["linkinfo"]["info_kind"].AsString();
-    if (link["link_type"].AsString() == "ether" && kind != "bridge" &&
-        kind != "vxlan" && kind != "tun" && !absl::StartsWith(name, "veth") &&
-        IsPlainInterface(name))
+    if (link["linkinfo"]["info_kind"].AsString() == "veth" &&
+        !absl::StartsWith(name, "veth") && IsPlainInterface(name))
       names.emplace_back(name);
   }
   return names;
@@ -224,8 +231,16 @@ std::string RenderUnpublished(const HostConfig& config) {
     absl::StrAppend(&text, rule, "oifname \"", config.bridge,
                     "\" iifname != \"", config.bridge, "\" drop\n");
   }
-  for (const std::string& name : config.unrouted)
+  if (!config.filters_forwarding) return text;
+  for (const std::string& name : config.veth_uplinks)
     absl::StrAppend(&text, rule, "iifname \"", name, "\" drop\n");
+  // Bridges and tunnels belong to programs such as Docker or a VPN, which may
+  // turn forwarding on later for their own traffic. Any other Ethernet device
+  // is a network card, whenever it is added.
+  for (const char* kind :
+       {"bridge", "geneve", "openvswitch", "tun", "veth", "vxlan"})
+    absl::StrAppend(&text, rule, "meta iifkind \"", kind, "\" accept\n");
+  absl::StrAppend(&text, rule, "meta iiftype ether drop\n");
   return text;
 }
 
@@ -278,8 +293,9 @@ absl::Status FitToHost(absl::string_view inspection, HostConfig& config) {
     config.behind_nat &= !has_address;
   }
   if (config.link_mtu == 0) config.link_mtu = static_cast<uint32_t>(mtu);
-  if (!config.has_cni_networks)
-    config.unrouted = EthernetLinks(host["unrouted"]);
+  config.filters_forwarding =
+      !config.has_cni_networks && !host["unrouted"].items().empty();
+  config.veth_uplinks = VethUplinks(host["unrouted"]);
   return CheckRoutes(host["routes"], config);
 }
 
@@ -308,6 +324,14 @@ std::vector<std::string> DeviceArguments(const HostConfig& config) {
           config.encrypted ? config.wireguard_device() : "none"};
 }
 
+std::vector<std::string> TrialArguments(const HostConfig& config) {
+  HostConfig encrypted = config;
+  encrypted.encrypted = true;
+  return {config.wireguard_device(),
+          AddressText(config.subnet + kWireGuardOffset),
+          absl::StrCat(encrypted.task_mtu()), config.key_file};
+}
+
 std::string RenderChains(const HostConfig& config) {
   // Only the connections to the address that other hosts know are marked.
   const std::string to_own_address =
@@ -316,7 +340,9 @@ std::string RenderChains(const HostConfig& config) {
       absl::StrReplaceAll(kChains, {{"$RELAYED", kRelayed},
                                     {"$FORWARDED", "0x5175"},
                                     {"$TO_OWN_ADDRESS", to_own_address}});
-  return Filled(chains, config) + RenderUnpublished(config);
+  return Filled(chains + (config.encryption_pending ? kTrialChain : ""),
+                config) +
+         RenderUnpublished(config);
 }
 
 // Frames with two VLAN tags are dropped, because they hide their addresses.

@@ -50,6 +50,7 @@ struct HostConfig {
   std::string range;
   uint32_t port = 0;
   bool encrypted = false;
+  bool encryption_pending = false;  // See Settings in overlay.proto.
   Address address = 0;
   Address subnet = 0;
   uint32_t link_mtu = 0;
@@ -59,8 +60,11 @@ struct HostConfig {
   std::string bridge = {};  // The device of the BRIDGE network.
   // The operator's CNI networks may need any forwarding.
   bool has_cni_networks = false;
-  // The interfaces that forwarded nothing before the agent turned that on.
-  std::vector<std::string> unrouted = {};
+  // The host forwarded nothing before the agent turned that on.
+  bool filters_forwarding = false;
+  // The veth devices that it had then. They are the network cards of a host
+  // that is a container, and later ones lead to containers.
+  std::vector<std::string> veth_uplinks = {};
 };
 
 // Completes `config` from the output of the action "inspect" of
@@ -72,6 +76,9 @@ std::string MacOf(Address host);
 
 // The arguments of the action "up".
 std::vector<std::string> DeviceArguments(const HostConfig& config);
+
+// The arguments of the action "try_encryption".
+std::vector<std::string> TrialArguments(const HostConfig& config);
 
 // Input for `nft -f` that replaces the agent's table by one with empty sets.
 std::string RenderChains(const HostConfig& config);

@@ -43,11 +43,14 @@ void AddNameRows(const NameRecords& records, Rows& rows) {
 void AddPeerRows(const Table& table, const HostConfig& config, Rows& rows) {
   const std::string device = " dev " + config.device();
   AddNameRows(RecordsOfHost(config), rows);
-  std::string wireguard;
   for (const Entry* entry : table.WithPrefix(kHostPrefix)) {
     const Host& peer = entry->host();
     if (peer.address() == config.address) continue;
     rows[{"@hosts", AddressText(peer.address())}];
+    if (config.encryption_pending) {
+      rows[{"@peers", AddressText(peer.address())}];
+      rows[{"@peers", AddressText(peer.subnet() + kWireGuardOffset)}];
+    }
     if (config.encrypted && peer.public_key().empty()) continue;
     const std::string gateway = AddressText(peer.subnet() + kGatewayOffset);
     const std::string end = AddressText(
@@ -57,14 +60,11 @@ void AddPeerRows(const Table& table, const HostConfig& config, Rows& rows) {
         absl::StrCat("via ", gateway, " onlink");
     rows[{kNeighbour, gateway + device}] = "lladdr " + MacOf(peer.address());
     rows[{kForwarding, MacOf(peer.address()) + device}] = "dst " + end;
-    if (!config.encrypted) continue;
-    rows[{kRoute, end + " dev " + config.wireguard_device()}];
-    absl::StrAppend(&wireguard, "[Peer]\nPublicKey=", peer.public_key(),
-                    "\nAllowedIPs=", end,
-                    "\nEndpoint=", AddressText(peer.address()), ":",
-                    config.port + 1, "\n");
+    if (config.encrypted)
+      rows[{kRoute, end + " dev " + config.wireguard_device()}];
   }
-  if (config.encrypted) rows[{kWireGuard, ""}] = wireguard;
+  if (config.encrypted)
+    rows[{kWireGuard, ""}] = RenderWireGuardPeers(table, config);
 }
 
 void AddRestrictionRules(const RestrictedPorts& ports, const HostConfig& config,
@@ -239,6 +239,22 @@ Rows Without(const Rows& rows, const Rows& others) {
 }
 
 }  // namespace
+
+// A stateful firewall lets the trial pass if only one side has opened the port.
+// The keepalive then holds that path open.
+std::string RenderWireGuardPeers(const Table& table, const HostConfig& config) {
+  std::string text;
+  for (const Entry* entry : table.WithPrefix(kHostPrefix)) {
+    const Host& peer = entry->host();
+    if (peer.address() == config.address || peer.public_key().empty()) continue;
+    absl::StrAppend(
+        &text, "[Peer]\nPublicKey=", peer.public_key(),
+        "\nAllowedIPs=", AddressText(peer.subnet() + kWireGuardOffset),
+        "\nEndpoint=", AddressText(peer.address()), ":", config.port + 1,
+        "\nPersistentKeepalive=25\n");
+  }
+  return text;
+}
 
 void HostPlan::Apply(const Update& update) {
   if (update.has_self()) {
@@ -503,6 +519,8 @@ std::vector<io::HostCall> HostPlan::TakeAll(const HostConfig& config) {
                    RenderChains(config) + RenderRules(config, {}, all)});
   AddIpv6Call(config, removed, all, calls);
   AddDeviceCalls({}, all, calls);
+  if (!config.encrypted && !config.encryption_pending)
+    calls.push_back({"remove_wireguard"});
   AddCall("resolver", RecordLines(all), calls);
   AddConnectionCalls(removed, all, calls);
   AddCall("flows", EndedFlows(removed, all), calls);

@@ -41,6 +41,9 @@ struct LocalTask {
   NameView names;
 };
 
+// The peers of WireGuard, in the format of `wg setconf`.
+std::string RenderWireGuardPeers(const Table& table, const HostConfig& config);
+
 class HostPlan {
  public:
   // Each item of the configuration: from its kind and key to its value.

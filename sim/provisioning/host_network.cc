@@ -18,7 +18,9 @@ class HostNetwork final : public io::HostNetwork, private Backend {
                                OnOutput done) override {
     return Start({.delay = std::chrono::milliseconds(10)}, absl::OkStatus,
                  [this, call, done = std::move(done)](const absl::Status&) {
-                   done(KernelOf(host_).Run(call));
+                   const auto output = KernelOf(host_).Run(call);
+                   if (call.action == "try_encryption") SendTrials();
+                   done(output);
                  });
   }
 
@@ -55,12 +57,25 @@ class HostNetwork final : public io::HostNetwork, private Backend {
   }
 
   // Simulated hosts have no firewall of their own.
-  absl::StatusOr<uint32_t> RulesGeneration() override { return 0; }
+  absl::StatusOr<uint32_t> RulesGeneration() override {
+    return KernelOf(host_).flushes();
+  }
   std::unique_ptr<io::Job> AwaitRules(std::function<void()>) override {
     return std::make_unique<io::Job>();
   }
 
  private:
+  void SendTrials() {
+    const Network& network = host_.network();
+    const KernelNetwork& here = KernelOf(host_);
+    for (const auto& [end, ip] : here.wireguard_peers()) {
+      const Host* peer = network.Find(ip);
+      if (peer != nullptr && peer->up() && network.Reaches(host_.ip(), ip) &&
+          network.Reaches(ip, host_.ip()))
+        KernelOf(*peer).HearTrial(here);
+    }
+  }
+
   KernelNetwork& KernelOf(const Host& host) {
     KernelNetwork& kernel = remote_.kernels.at(host.name());
     kernel.SetBoot(host.outages());

@@ -1,13 +1,17 @@
 #include "sim/provisioning/kernel_network.h"
 
 #include <algorithm>
+#include <iterator>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/overlay/addresses.h"
 
 namespace quorate::sim {
 namespace {
@@ -15,8 +19,8 @@ namespace {
 constexpr size_t kGatewayArgument = 7;  // See overlay::DeviceArguments.
 // These configure what the model does not have.
 constexpr absl::string_view kActionsWithoutEffect[] = {
-    "bridge_rules", "firewall", "flows",    "ipv6_rules", "listeners",
-    "loopback",     "peers",    "redirect", "task_rules", "try_encryption"};
+    "bridge_rules", "firewall", "flows",    "ipv6_rules",
+    "listeners",    "loopback", "redirect", "task_rules"};
 
 std::vector<std::string> Pieces(absl::string_view text,
                                 const char* separators) {
@@ -38,6 +42,19 @@ absl::StatusOr<std::string> KernelNetwork::Run(const io::HostCall& call) {
   }
   if (call.action == "up") {
     gateway_ = call.arguments.at(kGatewayArgument);
+    if (call.arguments.back() != "none")
+      return StartWireGuard(call.arguments.at(kGatewayArgument + 1));
+  } else if (call.action == "try_encryption") {
+    SetWireGuardPeers(call.input);
+    return absl::StrCat(StartWireGuard(call.arguments.at(1)), "\n",
+                        absl::StrJoin(heard_, " "));
+  } else if (call.action == "peers") {
+    SetWireGuardPeers(call.input);
+  } else if (call.action == "remove_wireguard") {
+    wireguard_end_.clear();
+    wireguard_peers_.clear();
+  } else if (call.action == "guard_ports") {
+    port_rules_ = call.input;
   } else if (call.action == "reset") {
     Reset(call.input);
   } else if (call.action == "check") {
@@ -70,6 +87,9 @@ void KernelNetwork::SetBoot(uint64_t boot) {
   if (std::exchange(boot_, boot) == boot) return;
   has_rules_ = false;
   gateway_.clear();
+  wireguard_end_.clear();
+  wireguard_peers_.clear();
+  port_rules_.clear();
   hops_.clear();
   connections_.clear();
 }
@@ -93,6 +113,7 @@ void KernelNetwork::Reset(const std::string& input) {
 absl::Status KernelNetwork::ReadRule(const std::string& line) {
   if (line.starts_with("delete table ip")) {
     elements_.clear();
+    heard_.clear();
     has_rules_ = true;
   }
   const std::vector<std::string> words = Pieces(line, " ");
@@ -155,10 +176,73 @@ std::set<std::string> KernelNetwork::BackendsOf(
   return backends;
 }
 
-std::string KernelNetwork::TunnelTo(const std::string& address) const {
+std::string KernelNetwork::NextHop(const std::string& address) const {
   std::string hop = FirstThreeBytes(address) + "0/24";
   for (int i = 0; i < 3; ++i) hop = hops_.contains(hop) ? hops_.at(hop) : "";
   return hop;
+}
+
+std::string KernelNetwork::TunnelTo(const std::string& address) const {
+  const std::string hop = NextHop(address);
+  return wireguard_peers_.contains(hop) ? wireguard_peers_.at(hop) : hop;
+}
+
+bool KernelNetwork::Encrypts(const std::string& address) const {
+  return wireguard_peers_.contains(NextHop(address));
+}
+
+bool KernelNetwork::Reaches(const std::string& ip, const std::string& address,
+                            const KernelNetwork& to) const {
+  const std::string hop = NextHop(address);
+  if (!to.HasSubnetOf(hop)) return !hop.empty() && to.Find("peers", ip);
+  return HasWireGuardWith(to) && to.Find("peers", wireguard_end_);
+}
+
+bool KernelNetwork::HasWireGuardWith(const KernelNetwork& other) const {
+  return !blocks_wireguard_ && !other.blocks_wireguard_ &&
+         wireguard_peers_.contains(other.wireguard_end_) &&
+         other.wireguard_peers_.contains(wireguard_end_);
+}
+
+void KernelNetwork::HearTrial(const KernelNetwork& from) {
+  if (HasWireGuardWith(from) && Find("peers", from.wireguard_end_))
+    heard_.insert(from.wireguard_end_);
+}
+
+std::string KernelNetwork::StartWireGuard(const std::string& end) {
+  constexpr size_t kKeyBytes = 32;
+  wireguard_end_ = end;
+  return absl::Base64Escape(end + std::string(kKeyBytes - end.size(), ' '));
+}
+
+void KernelNetwork::SetWireGuardPeers(const std::string& input) {
+  wireguard_peers_.clear();
+  std::string end;
+  for (const std::string& line : Pieces(input, "\n")) {
+    const std::vector<std::string> words = Pieces(line, "=:");
+    if (words[0] == "AllowedIPs") end = words.at(1);
+    if (words[0] == "Endpoint") wireguard_peers_[end] = words.at(1);
+  }
+}
+
+// Only the rules that name one port or one source take part.
+bool KernelNetwork::Admits(const std::string& ip, int port) const {
+  if (absl::StrContains(port_rules_, absl::StrCat("callers { ", ip, " }")))
+    return true;
+  const overlay::Address client = overlay::ParseAddress(ip).value_or(0);
+  for (const std::string& line : Pieces(port_rules_, "\n")) {
+    const std::vector<std::string> words = Pieces(line, " ");
+    const auto after = [&words](const char* word) {
+      const auto found = std::ranges::find(words, word);
+      return found == words.end() ? std::string() : *std::next(found);
+    };
+    const std::string dport = after("dport");
+    if (!dport.empty() && dport != absl::StrCat(port)) continue;
+    if (words.back() == "drop") return false;
+    const auto source = overlay::Range::Parse(after("saddr"));
+    if (source && source->Contains(client)) return true;
+  }
+  return true;
 }
 
 const std::string* KernelNetwork::Find(const std::string& set,

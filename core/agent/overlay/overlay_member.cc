@@ -21,11 +21,20 @@ OverlayMember::OverlayMember(io::Environment& environment,
       key_file_(options.work_dir + kOverlayDirectory + "/key"),
       bridge_(options.networks.bridge_name),
       has_cni_networks_(!options.networks.cni_config_dir.empty()),
-      updater_(environment.clock(), *host_, plan_, [this] { ReportChanges(); }),
+      updater_(environment.clock(), *host_, plan_,
+               [this] {
+                 if (HasLease()) trial_.Follow();
+                 ReportChanges();
+               }),
       peers_(environment.clock(), *host_, plan_, updater_,
              [this] { ReportChanges(); }),
       firewall_(environment.clock(), *host_, updater_,
                 options.networks.bridge_name, [this] { ReportChanges(); }),
+      trial_(environment.clock(), *host_, plan_, updater_,
+             [this] { ReportChanges(); }),
+      guard_(environment.clock(), *host_,
+             overlay::HostConfig{.tag = tag_}.table(),
+             [this] { ReportChanges(); }),
       file_(environment, options.work_dir + kOverlayDirectory,
             options.runtime_dir + kOverlayDirectory, plan_) {}
 
@@ -59,6 +68,7 @@ void OverlayMember::OnUpdate(const std::string& bytes) {
     return;
   }
   if (!started_) return;
+  guard_.OnUpdate(update);
   following_ |= update.has_self();
   if (update.off() && HasLease() && plan_.tasks().empty()) file_.Remove();
   if (following_ && update.changes_size() > 0) {
@@ -81,6 +91,7 @@ void OverlayMember::OnUpdate(const std::string& bytes) {
 }
 
 void OverlayMember::UpdateHost() {
+  UpdateGuard();
   if (!HasLease()) return;
   const overlay::Settings& settings = plan_.table().settings();
   const overlay::Host& host = plan_.table()[plan_.self()].host();
@@ -88,11 +99,11 @@ void OverlayMember::UpdateHost() {
     peers_.Start();
     firewall_.Start();
   }
-  if (encryption_trial_ == nullptr) TryEncryption();
   updater_.Configure({.tag = tag_,
                       .range = settings.range(),
                       .port = settings.port(),
                       .encrypted = settings.encrypted(),
+                      .encryption_pending = settings.encryption_pending(),
                       .address = host.address(),
                       .subnet = host.subnet(),
                       .link_mtu = settings.mtu(),
@@ -100,22 +111,19 @@ void OverlayMember::UpdateHost() {
                       .key_file = key_file_,
                       .bridge = bridge_,
                       .has_cni_networks = has_cni_networks_});
+  trial_.Follow();
   updater_.Update(nullptr);
 }
 
-void OverlayMember::TryEncryption() {
-  encryption_trial_ = nullptr;
-  if (!plan_.table().settings().encryption_pending())
-    return encryption_obstacle_.reset();
-  encryption_trial_ =
-      host_->Run({"try_encryption"}, [this](const auto& output) {
-        // An agent without a working network has nothing to lose.
-        encryption_obstacle_ = std::string(
-            updater_.problem().ok() ? output.status().message() : "");
-        next_trial_ = environment_.clock().RunAfter(
-            HostUpdater::kSlowInterval, [this] { TryEncryption(); });
-        ReportChanges();
-      });
+void OverlayMember::UpdateGuard() {
+  overlay::RestrictedPorts ports;
+  for (const auto& [id, rules] : port_rules_) {
+    for (const auto& [port, networks] : rules.guarded) {
+      if (!HasLease() || !rules.restricted.contains(port))
+        ports[port] = networks;
+    }
+  }
+  guard_.SetPorts(std::move(ports));
 }
 
 void OverlayMember::SetServing(const std::string& id, bool serving) {
@@ -124,8 +132,12 @@ void OverlayMember::SetServing(const std::string& id, bool serving) {
 }
 
 void OverlayMember::RestrictPorts(const std::string& id,
-                                  overlay::RestrictedPorts ports) {
-  if (plan_.RestrictPorts(id, std::move(ports)) && updater_.configured())
+                                  overlay::RestrictedPorts restricted,
+                                  overlay::RestrictedPorts guarded) {
+  port_rules_.erase(id);
+  if (!guarded.empty()) port_rules_[id] = {restricted, std::move(guarded)};
+  UpdateGuard();
+  if (plan_.RestrictPorts(id, std::move(restricted)) && updater_.configured())
     updater_.Update(nullptr);
 }
 
@@ -173,12 +185,11 @@ void OverlayMember::FindUnrouted(
 void OverlayMember::Admit(const std::string& id, overlay::Membership membership,
                           Done done) {
   const auto give_up = [this, id, membership] {
-    Decide(id,
-           updater_.configured() && HasLease() &&
-                   HasValue(plan_.table().Granted(membership))
-               ? ""
-               : "no master has answered; all masters must be upgraded, and "
-                 "have --cluster_network");
+    Decide(id, updater_.configured() && HasLease() &&
+                       HasValue(plan_.table().Granted(membership))
+                   ? ""
+                   : "no master has answered; all masters must have "
+                     "--cluster_network");
   };
   memberships_[id] = std::move(membership);
   admissions_[id] = {sequence_ + 1, std::move(done),
@@ -276,9 +287,8 @@ overlay::Report OverlayMember::Describe() const {
   const std::string of_firewall = FirewallProblem();
   if (!of_firewall.empty()) report.set_problem(of_firewall);
   peers_.AddTo(report);
-  // The master takes a report without an obstacle for consent.
-  report.set_encryption_obstacle(
-      encryption_obstacle_.value_or("it has not tried WireGuard yet"));
+  trial_.AddTo(report);
+  guard_.AddTo(report);
   for (const auto& [id, task] : plan_.tasks()) {
     const overlay::Address subnet = overlay::SubnetOf(task.address);
     if (report.subnet() == 0) report.set_subnet(subnet);

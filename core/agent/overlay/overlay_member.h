@@ -13,14 +13,15 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/agent/launch_steps/options.h"
+#include "core/agent/overlay/encryption_trial.h"
 #include "core/agent/overlay/firewall_watch.h"
 #include "core/agent/overlay/host_updater.h"
 #include "core/agent/overlay/peer_watch.h"
+#include "core/agent/overlay/port_guard.h"
 #include "core/agent/overlay/table_file.h"
 #include "io/environment.h"
 
@@ -70,7 +71,8 @@ class OverlayMember {
   // connections stay. Accepts any container.
   void SetServing(const std::string& id, bool serving);
   // Replaces those of a container, which may be on any network.
-  void RestrictPorts(const std::string& id, overlay::RestrictedPorts ports);
+  void RestrictPorts(const std::string& id, overlay::RestrictedPorts restricted,
+                     overlay::RestrictedPorts guarded);
   // The same for the addresses that must not reach the metadata service. A
   // warning names `executor_id` if one of them tries.
   void KeepFromMetadata(const std::string& id,
@@ -97,9 +99,14 @@ class OverlayMember {
     io::Timer deadline;
   };
 
+  struct PortRules {
+    overlay::RestrictedPorts restricted;
+    overlay::RestrictedPorts guarded;
+  };
+
   bool HasLease() const { return plan_.table()[plan_.self()].has_host(); }
   void UpdateHost();
-  void TryEncryption();
+  void UpdateGuard();
   void Decide(const std::string& id, const std::string& refusal);
   // The firewall's obstacle, or else the most useful warning, or "".
   std::string FirewallProblem() const;
@@ -118,14 +125,13 @@ class OverlayMember {
   HostUpdater updater_;
   PeerWatch peers_;
   FirewallWatch firewall_;
+  EncryptionTrial trial_;
+  PortGuard guard_;
+  std::map<std::string, PortRules> port_rules_;  // By container.
   // The last executor that was kept from the metadata service at each address.
   // An entry outlasts its container, which may crash for want of credentials.
   std::map<std::string, std::string> kept_executors_;
   bool withdrawn_ = false;
-  // These are in use while encryption is pending.
-  std::optional<std::string> encryption_obstacle_;
-  std::unique_ptr<io::Job> encryption_trial_;
-  io::Timer next_trial_;
   std::map<std::string, overlay::Membership> memberships_;  // By container.
   std::map<std::string, Admission> admissions_;             // By container.
   std::map<std::string, std::unique_ptr<io::Job>> jobs_;    // Likewise.

@@ -10,13 +10,15 @@ void AddNetwork(
     const absl::StatusOr<client::Answer<client::NetworkReport>>& report,
     std::vector<Part>& parts) {
   constexpr size_t kMaxShown = 8;
-  if (absl::IsNotFound(report.status())) return;  // An earlier release.
+  if (absl::IsNotFound(report.status())) return;  // The original Mesos.
   if (client::IsDenied(report.status())) return;  // A team's member.
   if (!report.ok()) {
     return parts.back().details.push_back("the network is not shown: " +
                                           Printable(report.status().message()));
   }
-  if (report->range.empty() && report->problems.empty()) return;
+  if (report->range.empty() && report->problems.empty() &&
+      report->warnings.empty())
+    return;
   Part part{"network",
             report->problems.empty() ? Health::kHealthy : Health::kDegraded,
             "off"};

@@ -25,6 +25,7 @@ struct EngineOptions {
   std::string mesos_user = "root";
   std::string principal;
   std::string hostname;
+  std::string own_ip;  // Where the other hosts reach this Marathon.
   std::string webui_url;
   io::Duration failover_timeout = std::chrono::weeks(520);
   bool checkpoint = true;

@@ -165,6 +165,22 @@ TEST_F(LaunchTest, AHostPortDoesNotBypassItsRoute) {
   }
 }
 
+TEST_F(LaunchTest, EveryProtectedHostPortIsGuardedOnAPublicAgent) {
+  agent_ip_ = "203.0.113.1";
+  const auto guarded = [&](const std::string& labels) {
+    Define(absl::StrCat("'cmd': 'run', 'ports': [10000], 'labels': {",
+                        "'HAPROXY_0_VHOST': 'a.test'", labels, "}"));
+    return Variables(LaunchTask(
+        "cpus:8;mem:4096;ports:[31000-31000]"))["QUORATE_GUARDED_PORTS"];
+  };
+  const std::string list =
+      ", 'HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL': '1.2.3.4'";
+  EXPECT_EQ(guarded(""), "");
+  EXPECT_EQ(guarded(list), "31000,1.2.3.4");
+  EXPECT_EQ(guarded(", 'HAPROXY_0_SSL_CERT': '/a.pem'"), "31000");
+  EXPECT_EQ(guarded(list + ", 'HAPROXY_0_BASIC_AUTH': 'any'"), "31000");
+}
+
 TEST_F(LaunchTest, TheNameOfAJoinedHostDoesNotChangeTemplates) {
   Define(
       "'cmd': 'run', 'labels': {'QUORATE_TEMPLATES': 'true'}, "

@@ -14,8 +14,8 @@ namespace quorate::master {
 std::vector<std::string> ClusterHosts::Networks() {
   std::set<std::string> networks(config_.trusted_networks.begin(),
                                  config_.trusted_networks.end());
-  // Takes "IP" and "IP:PORT". A name is not looked up, because whoever owns it
-  // could point it anywhere.
+  // Takes "IP" and "IP:PORT". A name is not looked up, because its owner could
+  // point it anywhere.
   const auto add = [&networks](absl::string_view address) {
     const absl::string_view ip = address.substr(0, address.find(':'));
     if (overlay::IsPublicAddress(ip)) networks.emplace(ip);
@@ -43,8 +43,8 @@ bool ClusterHosts::IsComplete() {
          !state.log_leader_id.empty();
 }
 
-// An unreachable agent's address may have passed to a stranger, so the agent
-// returns by its id instead. That is random, and no stranger can read it here.
+// An unreachable agent's address may have been reassigned, so the agent returns
+// by its id instead. The id is random, and an untrusted client cannot read it.
 bool ClusterHosts::IsMember(const wire::Handshake& peer) {
   const registry::RegistryState& registry = leadership_.state();
   return peer.purpose == wire::Purpose::kAgent &&

@@ -1,7 +1,7 @@
 // The public addresses that a master serves without a login: those of the other
 // masters, of the agents and frameworks in the registry, and its own
 // --trusted_networks. Only a peer that was admitted can enter the registry, so
-// no stranger can add itself.
+// an unauthenticated client cannot add itself.
 
 #ifndef QUORATE_CORE_MASTER_AUTH_CLUSTER_HOSTS_H_
 #define QUORATE_CORE_MASTER_AUTH_CLUSTER_HOSTS_H_
@@ -29,6 +29,7 @@ class ClusterHosts final : private auth::OwnHosts {
         perimeter_(environment, config, auth::Server::kMaster, {}, this) {}
 
   auth::Perimeter& perimeter() { return perimeter_; }
+  std::vector<std::string> Networks() override;
 
   // Adds the route from which agents and frameworks learn the addresses.
   void AddRoute(Dispatch& dispatch);
@@ -36,7 +37,6 @@ class ClusterHosts final : private auth::OwnHosts {
   void AddProblems(std::vector<problems::Problem>& out);
 
  private:
-  std::vector<std::string> Networks() override;
   bool IsComplete() override;
   bool IsMember(const wire::Handshake& peer) override;
 

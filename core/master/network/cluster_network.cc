@@ -7,11 +7,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "core/master/hosts/host_records.h"
 #include "core/master/state/events.h"
 #include "core/overlay/names.h"
-#include "core/overlay/public_address.h"
 #include "core/rights/accounts/account_view.h"
 #include "core/rights/rules.h"
 #include "io/status_macros.h"
@@ -19,56 +17,9 @@
 namespace quorate::master {
 namespace {
 
-constexpr uint32_t kFirstVersionWithNetwork = 4;
+// Without the flag, a leader with an older protocol keeps traffic in clear.
+constexpr uint32_t kFirstVersionThatEncrypts = 5;
 constexpr size_t kMaxRefusedServices = 100;
-
-size_t CountHosts(const overlay::Table& table) {
-  std::set<overlay::Address> addresses;
-  for (const auto* entry : table.WithPrefix(overlay::kHostPrefix))
-    addresses.insert(entry->host().address());
-  return addresses.size();
-}
-
-bool HasPublicHost(const overlay::Table& table) {
-  return std::ranges::any_of(
-      table.WithPrefix(overlay::kHostPrefix), [](const overlay::Entry* each) {
-        return overlay::IsPublicAddress(
-            overlay::AddressText(each->host().address()));
-      });
-}
-
-// A single host sends nothing to others, and so needs no WireGuard.
-bool CrossesInternet(const overlay::Table& table) {
-  return HasPublicHost(table) && CountHosts(table) > 1;
-}
-
-// Whether a join may start encryption unasked. No trial shows that firewalls
-// pass WireGuard, so a network that may carry traffic between hosts is left
-// alone.
-bool MayStartEncryption(const overlay::Table& table) {
-  if (table.settings().encrypted() || CrossesInternet(table)) return false;
-  return CountHosts(table) <= 1 ||
-         std::ranges::none_of(table.WithPrefix(overlay::kServicePrefix),
-                              [](const overlay::Entry* each) {
-                                return each->service().instances_size() > 0;
-                              });
-}
-
-// Without the flag, a leader only continues what a join has started.
-bool KeepsEncryption(const overlay::Table& table) {
-  if (table.settings().encrypted()) return HasPublicHost(table);
-  return table.settings().encryption_pending() && CrossesInternet(table);
-}
-
-overlay::Settings SettingsOf(const MasterOptions::ClusterNetwork& options,
-                             const overlay::Table& table) {
-  overlay::Settings settings;
-  settings.set_range(options.range);
-  settings.set_port(options.port);
-  settings.set_mtu(options.mtu);
-  settings.set_encrypted(options.encrypted.value_or(KeepsEncryption(table)));
-  return settings;
-}
 
 std::string FrameworkIdOf(const overlay::Entry& service) {
   const std::string rest =
@@ -79,7 +30,8 @@ std::string FrameworkIdOf(const overlay::Entry& service) {
 }  // namespace
 
 ClusterNetwork::ClusterNetwork(Context& context, Dispatch& dispatch)
-    : context_(context) {
+    : context_(context),
+      admission_(context, std::bind_front(&ClusterNetwork::Send, this)) {
   context.cluster.AddObserver(this);
   context.on_network_report = std::bind_front(&ClusterNetwork::OnReport, this);
   context.on_network_services =
@@ -118,13 +70,7 @@ absl::Status ClusterNetwork::CheckAvailable() const {
             ? stored_.settings().range()
             : "10.200.0.0/14, or another free range"));
   }
-  if (!context_.registry->state().network().empty()) return absl::OkStatus();
-  const std::vector<std::string> older =
-      context_.registry->MembersBefore(kFirstVersionWithNetwork);
-  if (older.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("the cluster network starts when the masters at ",
-                   absl::StrJoin(older, ", "), " are upgraded and running"));
+  return absl::OkStatus();
 }
 
 void ClusterNetwork::OnReport(const Agent& agent, const std::string& bytes) {
@@ -133,14 +79,14 @@ void ClusterNetwork::OnReport(const Agent& agent, const std::string& bytes) {
     LOG(WARNING) << "agent " << agent.id << " sent a malformed network report";
     return;
   }
-  if (const absl::Status available = CheckAvailable(); !available.ok()) {
+  admission_.OnReport(agent.id, report);
+  if (!leases_) {
     overlay::Update update;
     update.set_answered(report.sequence());
-    update.set_refusal(std::string(available.message()));
-    update.set_off(!leases_);
-    Send(agent.id, update);
+    update.set_refusal(std::string(CheckAvailable().message()));
+    update.set_off(true);
+    return Send(agent.id, update);
   }
-  if (!leases_) return;
   if (report.needs_table()) subscribers_.erase(agent.id);
   unanswered_[agent.id] = report.sequence();
   condition_.agents[agent.id] = {
@@ -161,17 +107,7 @@ absl::Status ClusterNetwork::Lease(const Agent& agent,
   const std::string key = overlay::kHostPrefix + agent.id;
   const bool had_key =
       leases_->table()[key].host().public_key() == report.public_key();
-  const bool may_start_encryption =
-      !context_.options.network.encrypted.has_value() &&
-      leases_->table()[key].host().address() != *address &&
-      MayStartEncryption(leases_->table());
   RETURN_IF_ERROR(leases_->PutHost(key, host));
-  if (may_start_encryption && CrossesInternet(leases_->table())) {
-    // This is stored with the host, so a failover cannot lose the decision.
-    overlay::Settings settings = leases_->table().settings();
-    settings.set_encryption_pending(true);
-    RETURN_IF_ERROR(leases_->Configure(std::move(settings)));
-  }
   if (!had_key && !report.public_key().empty()) leases_->RevokeFormerKeys(key);
   for (const overlay::Membership& membership : report.memberships()) {
     unused_since_.erase(KeyOf(membership));
@@ -182,12 +118,14 @@ absl::Status ClusterNetwork::Lease(const Agent& agent,
 
 void ClusterNetwork::OnPublication(const Framework& framework,
                                    const std::string& bytes) {
-  if (!leases_) return;  // Each launch fails with the reason.
   overlay::Publication publication;
   if (!publication.ParseFromString(bytes)) {
     LOG(WARNING) << "framework " << framework.id << " sent malformed services";
     return;
   }
+  if (publication.has_caller())
+    return admission_.AddCaller(publication.caller());
+  if (!leases_) return;  // Each launch fails with the reason.
   const std::string prefix =
       absl::StrCat(overlay::kServicePrefix, framework.id, " ");
   if (publication.complete()) {
@@ -215,46 +153,48 @@ void ClusterNetwork::OnPublication(const Framework& framework,
   Store();
 }
 
-// Hosts with and without encryption cannot reach each other, so the change
-// waits for every agent that may be using the network. An agent of 3.1 makes no
-// trial, and so reports no obstacle: it encrypts, or leaves the network.
-absl::Status ClusterNetwork::CheckCanEncrypt() const {
-  for (const auto* host : leases_->table().WithPrefix(overlay::kHostPrefix)) {
-    const std::string id = AgentIdOf(host->key());
-    if (!context_.registry->state().admitted().contains(id)) continue;
+EncryptionFacts ClusterNetwork::FactsOfEncryption() const {
+  const registry::RegistryState& registry = context_.registry->state();
+  EncryptionFacts facts;
+  facts.flag = context_.options.network.encrypted;
+  facts.stored = leases_->table().settings();
+  facts.older_masters =
+      context_.registry->MembersBefore(kFirstVersionThatEncrypts);
+  for (const auto* entry : leases_->table().WithPrefix(overlay::kHostPrefix)) {
+    const std::string id = AgentIdOf(entry->key());
+    EncryptionFacts::Host& host = facts.hosts.emplace_back();
+    host.address = entry->host().address();
+    host.subnet = entry->host().subnet();
+    host.name = overlay::AddressText(host.address);
+    host.reachable = registry.admitted().contains(id);
     const auto member = condition_.agents.find(id);
-    const std::string obstacle =
-        member == condition_.agents.end()
-            ? "its agent is not connected; start it"
-            : member->second.report.encryption_obstacle();
-    if (obstacle.empty()) continue;
-    return absl::FailedPreconditionError(absl::StrCat(
-        "traffic is not encrypted yet, because of the host ",
-        overlay::AddressText(host->host().address()), ": ", obstacle,
-        context_.options.network.encrypted.has_value()
-            ? ""
-            : "; hosts with public addresses encrypt unless the masters have "
-              "--cluster_network_encryption=false"));
+    if (member == condition_.agents.end()) continue;
+    host.name = member->second.host_name;
+    const Agent* agent = context_.cluster.FindAgent(id);
+    if (agent != nullptr && agent->connected())
+      host.report = &member->second.report;
   }
-  return absl::OkStatus();
+  return facts;
 }
 
 absl::Status ClusterNetwork::Configure() {
-  overlay::Settings settings =
-      SettingsOf(context_.options.network, leases_->table());
-  condition_.is_exposed = !context_.options.network.encrypted.has_value() &&
-                          !settings.encrypted() &&
-                          CrossesInternet(leases_->table());
-  absl::Status status;
-  if (settings.encrypted() && !leases_->table().settings().encrypted())
-    status = CheckCanEncrypt();
-  if (!status.ok()) {
-    LOG_IF(WARNING, status != condition_.settings) << status.message();
-    settings.set_encrypted(false);
-    settings.set_encryption_pending(true);
-  }
-  status.Update(leases_->Configure(std::move(settings)));
-  return status;
+  const EncryptionStep step = NextEncryptionStep(FactsOfEncryption());
+  const io::Instant now = context_.clock().Now();
+  if (!step.is_fault) encryption_failing_since_.reset();
+  if (step.is_fault && !encryption_failing_since_)
+    encryption_failing_since_ = now;
+  LOG_IF(INFO, step.pending && step.obstacle != condition_.encryption)
+      << step.obstacle;
+  condition_.encryption = step.obstacle;
+  condition_.encryption_has_failed =
+      now - encryption_failing_since_.value_or(now) >= kMaxEncryptionStep;
+  overlay::Settings settings;
+  settings.set_range(context_.options.network.range);
+  settings.set_port(context_.options.network.port);
+  settings.set_mtu(context_.options.network.mtu);
+  settings.set_encrypted(step.encrypted);
+  if (step.pending) settings.set_encryption_pending(true);
+  return leases_->Configure(std::move(settings));
 }
 
 void ClusterNetwork::SweepSoon() {
@@ -267,9 +207,8 @@ void ClusterNetwork::SweepSoon() {
 
 void ClusterNetwork::Sweep() {
   condition_.settings = Configure();
-  condition_.settings.Update(CheckAvailable());
-  // Nothing announces that the other masters have been upgraded.
-  if (!condition_.settings.ok()) SweepSoon();
+  // Nothing announces an upgraded master, or that an obstacle has lasted.
+  if (!condition_.settings.ok() || !condition_.encryption.empty()) SweepSoon();
   SweepHosts();
   SweepServices();
   SweepMemberships();
@@ -347,7 +286,7 @@ void ClusterNetwork::SweepMemberships() {
 
 // One write is in flight, and the changes that arrive meanwhile share the next.
 void ClusterNetwork::Store() {
-  if (storing_ || !CheckAvailable().ok()) return;
+  if (storing_) return;
   std::map<std::string, uint64_t> answers;
   if (unstored_.empty()) {
     unstored_ = leases_->TakeChanges();
@@ -406,8 +345,15 @@ void ClusterNetwork::Send(const std::string& agent_id,
 }
 
 std::string ClusterNetwork::ReportJson() const {
+  std::map<std::string, std::string> open_ports;
+  for (const auto& [id, obstacle] : admission_.agents()) {
+    const Agent* agent = context_.cluster.FindAgent(id);
+    if (agent == nullptr || obstacle.empty()) continue;
+    open_ports[HostNameAt(context_.registry->state(), agent->info.hostname())] =
+        obstacle;
+  }
   return NetworkJson(context_.cluster, leases_ ? &*leases_ : nullptr,
-                     condition_);
+                     condition_, open_ports);
 }
 
 }  // namespace quorate::master

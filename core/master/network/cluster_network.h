@@ -13,7 +13,9 @@
 #include <vector>
 
 #include "core/master/http/dispatch.h"
+#include "core/master/network/encryption.h"
 #include "core/master/network/network_view.h"
+#include "core/master/network/port_admission.h"
 #include "core/master/state/context.h"
 #include "core/overlay/leases.h"
 
@@ -24,6 +26,8 @@ class ClusterNetwork final : private ClusterObserver {
   // A sweep follows a change after this time, and repeats while work remains.
   static constexpr io::Duration kSweepInterval = std::chrono::seconds(2);
   static constexpr io::Duration kMembershipLifetime = std::chrono::hours(1);
+  // A step toward encryption that takes longer than this is a problem.
+  static constexpr io::Duration kMaxEncryptionStep = std::chrono::seconds(30);
   static constexpr size_t kMaxReportBytes = 256 << 10;
 
   // Both arguments outlive this object.
@@ -45,7 +49,7 @@ class ClusterNetwork final : private ClusterObserver {
   void OnPublication(const Framework& framework, const std::string& bytes);
   absl::Status Lease(const Agent& agent, const overlay::Report& report);
 
-  absl::Status CheckCanEncrypt() const;
+  EncryptionFacts FactsOfEncryption() const;
   absl::Status Configure();
   void Sweep();
   void SweepHosts();
@@ -64,6 +68,8 @@ class ClusterNetwork final : private ClusterObserver {
   std::vector<overlay::Entry> unstored_;   // Taken from `leases_`.
   bool storing_ = false;
   NetworkCondition condition_;
+  PortAdmission admission_;
+  std::optional<io::Instant> encryption_failing_since_;
   std::set<std::string> subscribers_;  // The agents that have had the table.
   std::map<std::string, uint64_t> unanswered_;  // Sequence numbers, by agent.
   // The subscription in which each framework last listed all its services.

@@ -1,13 +1,8 @@
 #include "core/master/network/network_view.h"
 
-#include <algorithm>
-#include <vector>
-
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/json/writer.h"
 #include "core/overlay/names.h"
-#include "core/problems/remedies.h"
 
 namespace quorate::master {
 namespace {
@@ -26,13 +21,6 @@ std::string DescribeBadPath(const std::string& from, const std::string& to,
       " in both directions, and allow ping from ", settings.range());
 }
 
-// An agent with such a problem still carries all traffic.
-bool IsWarning(const overlay::Report& report) {
-  if (report.has_problem_is_warning()) return report.problem_is_warning();
-  // Agents up to 3.3 send only the text.
-  return absl::StartsWith(report.problem(), "warning: ");
-}
-
 // Agents that are down are reported elsewhere, and so are not blamed here.
 void WriteAgentProblems(const Cluster& cluster,
                         const overlay::Settings& settings,
@@ -46,7 +34,8 @@ void WriteAgentProblems(const Cluster& cluster,
       continue;
     const absl::string_view problem =
         member.lease.ok() ? member.report.problem() : member.lease.message();
-    if (problem.empty() || (member.lease.ok() && IsWarning(member.report))) {
+    if (problem.empty() ||
+        (member.lease.ok() && member.report.problem_is_warning())) {
       working[id] = member.host_name;
     } else {
       out.String(absl::StrCat(member.host_name, ": ", problem));
@@ -64,7 +53,11 @@ void WriteAgentProblems(const Cluster& cluster,
 void WriteLeases(const overlay::Leases& leases, json::JsonWriter& out) {
   const overlay::Table& table = leases.table();
   out.Key("range").String(table.settings().range());
-  out.Key("encrypted").Bool(table.settings().encrypted());
+  out.Key("encrypted")
+      .Bool(table.settings().encrypted() &&
+            !table.settings().encryption_pending());
+  // The command of 3.5 warns without this key.
+  out.Key("hosts_without_udp_ports").StartArray().EndArray();
   out.Key("services").Uint(table.WithPrefix(overlay::kServicePrefix).size());
   out.Key("subnets").StartObject();
   for (const overlay::Entry* entry : table.WithPrefix(overlay::kHostPrefix)) {
@@ -74,49 +67,15 @@ void WriteLeases(const overlay::Leases& leases, json::JsonWriter& out) {
   out.EndObject();
 }
 
-// These run 3.1, whose reports never have an encryption_obstacle.
-std::vector<std::string> HostsWithoutUdpPorts(
-    const Cluster& cluster, const NetworkCondition& condition) {
-  std::vector<std::string> hosts;
-  for (const auto& [id, member] : condition.agents) {
-    const Agent* agent = cluster.FindAgent(id);
-    if (agent != nullptr && !member.report.has_encryption_obstacle())
-      hosts.push_back(member.host_name);
-  }
-  return hosts;
-}
-
 void WriteNetworkWarnings(const Cluster& cluster, const overlay::Leases& leases,
                           const NetworkCondition& condition,
                           json::JsonWriter& out) {
   const overlay::Table& table = leases.table();
-  const auto older = HostsWithoutUdpPorts(cluster, condition);
-  out.Key("hosts_without_udp_ports").StartArray();
-  for (const std::string& host : older) out.String(host);
-  out.EndArray();
-  out.Key("warnings").StartArray();
-  // As a problem, this would fail `mesos status` and so hold up an upgrade.
-  if (condition.is_exposed) {
-    out.String(absl::StrCat(
-        "warning: containers' traffic crosses public addresses in clear; open "
-        "UDP port ",
-        table.settings().port() + 1, " between the hosts and run ",
-        problems::Advice(problems::Remedy::kChangeSetting,
-                         "master.cluster_network_encryption", "true"),
-        ", or set it to false to accept that"));
-  }
-  if (std::ranges::any_of(table.WithPrefix(overlay::kServicePrefix),
-                          [](const overlay::Entry* each) {
-                            return each->service().udp_ports_size() > 0;
-                          })) {
-    for (const std::string& host : older)
-      out.String(host +
-                 ": warning: published UDP ports are closed on this host; "
-                 "upgrade its agent");
-  }
+  if (!condition.encryption.empty() && !condition.encryption_has_failed)
+    out.String("warning: " + condition.encryption);
   for (const auto& [id, member] : condition.agents) {
     const Agent* agent = cluster.FindAgent(id);
-    if (agent == nullptr || !IsWarning(member.report)) continue;
+    if (agent == nullptr || !member.report.problem_is_warning()) continue;
     out.String(absl::StrCat(member.host_name, ": ", member.report.problem()));
   }
   for (const std::string& key : leases.waiting()) {
@@ -126,21 +85,28 @@ void WriteNetworkWarnings(const Cluster& cluster, const overlay::Leases& leases,
                               ", which another app had first; rename one"));
     }
   }
-  out.EndArray();
 }
 
 }  // namespace
 
 std::string NetworkJson(const Cluster& cluster, const overlay::Leases* leases,
-                        const NetworkCondition& condition) {
+                        const NetworkCondition& condition,
+                        const std::map<std::string, std::string>& open_ports) {
   std::string text;
   json::JsonWriter out(&text);
   out.StartObject();
-  if (leases != nullptr) {
-    WriteLeases(*leases, out);
-    WriteNetworkWarnings(cluster, *leases, condition, out);
+  if (leases != nullptr) WriteLeases(*leases, out);
+  out.Key("warnings").StartArray();
+  if (leases != nullptr) WriteNetworkWarnings(cluster, *leases, condition, out);
+  for (const auto& [host, obstacle] : open_ports) {
+    out.String(absl::StrCat(
+        host,
+        ": warning: any client can go around a route's password, TLS or "
+        "allow list through a host port, because ",
+        obstacle));
   }
-  out.Key("problems").StartArray();
+  out.EndArray().Key("problems").StartArray();
+  if (condition.encryption_has_failed) out.String(condition.encryption);
   if (!condition.settings.ok()) out.String(condition.settings.message());
   if (leases != nullptr) {
     WriteAgentProblems(cluster, leases->table().settings(), condition, out);

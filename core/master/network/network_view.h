@@ -21,8 +21,9 @@ struct NetworkCondition {
   };
 
   absl::Status settings;
-  // Traffic crosses public addresses in clear, and nobody has chosen that.
-  bool is_exposed = false;
+  std::string encryption;  // What a pending encryption waits for, or "".
+  // Otherwise it is only a warning, so that `mesos status` holds up no upgrade.
+  bool encryption_has_failed = false;
   std::map<std::string, Member> agents;
   std::map<std::string, absl::Status> refused_services;
 };
@@ -31,9 +32,11 @@ inline std::string AgentIdOf(const std::string& host_key) {
   return host_key.substr(host_key.find(' ') + 1);
 }
 
-// `leases` is null if the network is off.
+// `leases` is null if the network is off. `open_ports` has the hosts that
+// cannot guard their ports, each with the reason.
 std::string NetworkJson(const Cluster& cluster, const overlay::Leases* leases,
-                        const NetworkCondition& condition);
+                        const NetworkCondition& condition,
+                        const std::map<std::string, std::string>& open_ports);
 
 }  // namespace quorate::master
 

@@ -2,9 +2,6 @@
 
 #include <gmock/gmock.h>
 
-#include <memory>
-#include <utility>
-
 #include "core/master/problems/checks.h"
 
 namespace quorate::master {
@@ -12,32 +9,22 @@ namespace {
 
 using testing::HasSubstr;
 
-TEST(NetworkView, NamesTheAgentsThatLeaveAUdpPortClosed) {
-  Cluster cluster;
+TEST(NetworkView, APendingEncryptionIsAProblemOnlyOnceItHasFailed) {
+  const Cluster cluster;
+  const overlay::Leases leases{overlay::Table()};
   NetworkCondition condition;
-  for (const char* name : {"old", "new"}) {
-    auto agent = std::make_unique<Agent>();
-    agent->id = name;
-    agent->info.set_hostname("10.0.0.1");
-    cluster.AddAgent(std::move(agent));
-    condition.agents[name] = {.host_name = name};
-  }
-  condition.agents["new"].report.set_encryption_obstacle("");
-  overlay::Leases leases{overlay::Table()};
-  overlay::Settings settings;
-  settings.set_range("10.8.0.0/22");
-  ASSERT_TRUE(leases.Configure(settings).ok());
-  EXPECT_THAT(NetworkJson(cluster, &leases, condition),
-              HasSubstr(R"("hosts_without_udp_ports":["old"],"warnings":[])"));
+  condition.encryption = "it waits";
+  EXPECT_THAT(NetworkJson(cluster, &leases, condition, {}),
+              HasSubstr(R"("warnings":["warning: it waits"],"problems":[])"));
+  condition.encryption_has_failed = true;
+  EXPECT_THAT(NetworkJson(cluster, &leases, condition, {}),
+              HasSubstr(R"("warnings":[],"problems":["it waits"])"));
+}
 
-  overlay::Service service;
-  service.add_networks("/shop");
-  overlay::Service::UdpPort& port = *service.add_udp_ports();
-  port.set_published(69);
-  port.set_target(69);
-  ASSERT_TRUE(leases.PutService("service tftp", service).ok());
-  EXPECT_THAT(NetworkJson(cluster, &leases, condition),
-              HasSubstr("old: warning: published UDP ports are closed"));
+TEST(NetworkView, NamesAHostThatCannotGuardItsPortsWhileTheNetworkIsOff) {
+  const Cluster cluster;
+  EXPECT_THAT(NetworkJson(cluster, nullptr, {}, {{"host2", "nft is missing"}}),
+              testing::ContainsRegex("host2: warning: .*nft is missing"));
 }
 
 TEST(NetworkView, AHostsProblemOutlastsTheChangesOfItsMessage) {

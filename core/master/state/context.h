@@ -50,13 +50,9 @@ class RegistryWriter {
   // still leads. Otherwise `done` is never called.
   virtual void Confirm(std::function<void()> done) = 0;
   virtual const registry::RegistryState& state() const = 0;
-  // The addresses of the members that are known to run a release which exits
-  // when it reads an entry about maintenance or draining.
-  virtual std::vector<std::string> MembersWithoutMaintenance() const {
-    return {};
-  }
   // The addresses of the other members that are not known to speak `version` of
-  // the protocol, because they are older or have no link.
+  // the protocol, because they are older or have no link. The first entry of a
+  // kind that the previous release cannot read must wait until this is empty.
   virtual std::vector<std::string> MembersBefore(uint32_t /*version*/) const {
     return {};
   }
@@ -98,10 +94,11 @@ struct Context {
   // These two callbacks pass messages to ClusterNetwork. Either may be null.
   std::function<void(const Agent&, const std::string&)> on_network_report;
   std::function<void(const Framework&, const std::string&)> on_network_services;
+  // The public addresses of the cluster's hosts, and --trusted_networks. May be
+  // null.
+  std::function<std::vector<std::string>()> trusted_networks;
   // The scheme of the URLs of masters and agents: "http" or "https".
   std::string url_scheme = "http";
-
-  wire::LeaderTerm& reign = term;
 
   // The users and teams that are in force; may be null.
   rights::AccountView* accounts = nullptr;

@@ -135,8 +135,8 @@ void AddNetworkFlags(master::MasterOptions::ClusterNetwork* network,
       });
   flags->Add(&network->encrypted, "cluster_network_encryption",
              "Whether WireGuard encrypts the cluster network between hosts. "
-             "Without this flag, it starts when a join first makes the network "
-             "span a public address, unless apps already use several hosts.");
+             "Without this flag, it does if one of several hosts has a public "
+             "address. It starts once all hosts reach each other through it.");
   flags->Add(&network->blocks_metadata, "block_cloud_metadata",
              "Whether a team's containers need the privilege cloud_metadata to "
              "reach the cloud's metadata service. It needs --cluster_network.");

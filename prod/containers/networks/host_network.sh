@@ -64,15 +64,39 @@ stop_former_resolvers() {
   [ -z "$unbound_files" ] || rm -rf "$unbound_files"
 }
 
+remove_wireguard() {
+  stop wireguard-go
+  ! has_link "qwg${table#*_}" || ip link delete "qwg${table#*_}"
+}
+
+unguard_ports() {
+  [ -e ports.rules ] || return 0
+  read -r _ _ _ guard_table <ports.rules
+  nft "add table inet $guard_table; delete table inet $guard_table"
+  rm ports.rules
+}
+
+# shellcheck disable=SC2016
+offer_removal() { echo 'exec sh "$(dirname "$0")/host_network.sh" remove' >remove.sh; }
+
+guard_ports() {
+  rules=$(cat)
+  if [ -z "$rules" ]; then unguard_ports; return; fi
+  [ "$(id -u)" = 0 ] || fail "the agent cannot write firewall rules; run it as root"
+  need nft nftables
+  if [ "$rules" = "$(cat ports.rules 2>/dev/null)" ] &&
+    nft list table inet "$1" >/dev/null 2>&1; then return; fi
+  offer_removal
+  echo "$rules" | nft -f -
+  echo "$rules" >ports.rules
+}
+
 remove() {
   [ -e settings ] || return 0
   load_settings
   stop resolver
   stop_former_resolvers
-  stop wireguard-go
-  if [ "$wireguard" != none ] && has_link "$wireguard"; then
-    ip link delete "$wireguard"
-  fi
+  remove_wireguard
   if has_link "$device"; then
     ip address flush dev "$device" to "$gateway/32"
     # Another agent of this machine may still use the device.
@@ -131,16 +155,25 @@ rehearse() {
   rm -r "$copy"
 }
 
-try_encryption() {
-  rehearse encrypt_alone
-  [ -e settings ] || return 0
-  load_settings
-  require_udp_port $((port + 1)) qwg
+set_peers() {
+  {
+    printf '[Interface]\nListenPort=%s\nPrivateKey=' $((port + 1))
+    cat key -
+  } | wg syncconf "$wireguard" /dev/stdin
 }
 
-encrypt_alone() {
-  wireguard=trial source=192.0.2.1 port=4799 mtu=1370 stored_key=stored-key
+try_encryption() {
+  wireguard=$1 source=$2 mtu=$3 stored_key=$4 peers=$(cat)
+  require_udp_port $((port + 1)) qwg
   wireguard_up
+  admit INPUT -p udp --dport $((port + 1))
+  echo "$peers" | set_peers
+  ends=$(echo "$peers" | sed -n 's/^AllowedIPs=//p')
+  echo "$ends" | sed -n "s/..*/route replace & dev $wireguard/p" | ip -batch -
+  # A datagram that cannot be sent is missed by its peer, which reports that.
+  # shellcheck disable=SC2016,SC2086
+  bash -c 'for end; do echo >"/dev/udp/$end/$0"; done; sleep 1' "$port" $ends 2>/dev/null
+  nft -n list set ip "$table" heard
 }
 
 # The working network stays unless the new one comes up beside it.
@@ -155,6 +188,15 @@ make_way() {
   [ -e settings ] || return 0
   require_udp_port "$new_port" "$2"
   [ "$new_wireguard" = none ] || require_udp_port $((new_port + 1)) qwg
+  if [ "$table $device $port $mac $gateway" = "$1 $2 $3 $4 $5" ] &&
+    [ "$wireguard" != "$new_wireguard" ] && has_link "$device"; then
+    # Only encryption changes. Without a source of its own, the tunnel takes that
+    # of each peer's route, and so works before and after the peers are changed.
+    own=$6
+    [ "$new_wireguard" = none ] || own=0.0.0.0
+    ip link set "$device" type vxlan local "$own"
+    return
+  fi
   printf '%s\n' "$guard_rules" | rehearse up "$range" "$mtu" "$stored_key" "$@"
   remove
 }
@@ -172,8 +214,7 @@ up() {
   shift 3
   if [ ! -e settings ] || [ "$(cut -d ' ' -f "1-$#" settings)" != "$*" ]; then
     make_way "$@"
-    # shellcheck disable=SC2016
-    echo 'exec sh "$(dirname "$0")/host_network.sh" remove' >remove.sh
+    offer_removal
     echo "$*" >settings
   fi
   load_settings
@@ -538,21 +579,17 @@ listeners() {
 
 action=$1
 shift
-case $action in inspect | up | remove | try_encryption | encrypt_alone) ;; *) load_settings ;; esac
+case $action in inspect | up | remove | guard_ports) ;; *) load_settings ;; esac
 case $action in
-  inspect | up | remove | check | connections | firewall) "$action" "$@" ;;
-  try_encryption | encrypt_alone) "$action" ;;
+  inspect | up | check | connections | firewall) "$action" "$@" ;;
+  try_encryption | remove_wireguard | guard_ports) "$action" "$@" ;;
+  remove) unguard_ports; remove ;;
   rules) write_rules "$@" ;;
   bridge_rules) bridge_rules ;;
   ipv6_rules) if [ -d /proc/sys/net/ipv6 ]; then nft -f -; else cat >/dev/null; fi ;;
   routes) exec ip -batch - ;;
   forwarding) exec bridge -batch - ;;
-  peers)
-    {
-      printf '[Interface]\nListenPort=%s\nPrivateKey=' $((port + 1))
-      cat key -
-    } | wg syncconf "$wireguard" /dev/stdin
-    ;;
+  peers) set_peers ;;
   loopback)
     while read -r interface; do
       file=/proc/sys/net/ipv4/conf/$interface/route_localnet

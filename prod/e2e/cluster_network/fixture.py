@@ -95,9 +95,14 @@ class Shell:
 
 
 class NetworkCluster:
-    """`at_exit` takes the functions that stop it, as addCleanup does."""
+    """`at_exit` takes the functions that stop it, as addCleanup does.
 
-    def __init__(self, at_exit: Callable[..., Any], **flags: Any) -> None:
+    `prepare` may change the agents' hosts before any program starts.
+    """
+
+    def __init__(self, at_exit: Callable[..., Any],
+                 prepare: Callable[[Any], None] = lambda agents: None,
+                 **flags: Any) -> None:
         self._at_exit = at_exit
         self.folder = new_folder()
         self.folder.chmod(0o755)
@@ -105,6 +110,7 @@ class NetworkCluster:
         self.master = self.cluster.masters[0]
         self.agents = self.cluster.agents
         at_exit(self._down)
+        prepare(self.agents)
         self.master.start(**{"cluster_network": RANGE,
                              "allocation_interval": "50ms", **flags})
         # An Agent has no place for further flags.

@@ -243,12 +243,91 @@ void AnnounceAnAddress(User& u) {
   u.AwaitEnd(deployment);
 }
 
+// Fails the run if any agent's tunnel to another one does not work. Returns how
+// many of the tunnels are encrypted.
+int CheckTunnels(User& u) {
+  int encrypted = 0;
+  for (sim::AgentNode* to : u.agents()) {
+    const sim::KernelNetwork& there = u.remote.kernels[to->name()];
+    for (sim::AgentNode* from : u.agents()) {
+      const sim::KernelNetwork& here = u.remote.kernels[from->name()];
+      if (from == to) continue;
+      if (!here.Reaches(from->ip(), there.gateway(), there))
+        u.Require(false, "turning encryption on cuts no tunnel");
+      encrypted += here.Encrypts(there.gateway()) ? 1 : 0;
+    }
+  }
+  return encrypted;
+}
+
+// Encryption waits for a closed port, and then starts without cutting a path.
+void StartEncryption(User& u) {
+  EnableNetwork(u);
+  u.Deploy(Networked("web", 2));
+  u.world.RunFor(10s);
+  sim::KernelNetwork& closed = u.remote.kernels[u.AnyAgent().name()];
+  closed.BlockWireGuard(true);
+  u.cluster.masters().front()->ChangeFlags(
+      [](auto& flags) { flags.network.encrypted = true; });
+  u.RestartMaster();
+  u.Require(!u.world.RunUntil([&] { return CheckTunnels(u) > 0; }, 60s),
+            "no host encrypts while a port is closed");
+  u.Require(Mentions(u.AskMaster("GET", "/network")["problems"],
+                     {"open UDP port 4800"}),
+            "a closed port is a problem");
+  closed.BlockWireGuard(false);
+  u.Await([&] { return CheckTunnels(u) > 0; }, 30s, "encryption begins");
+  if (u.Toss()) u.RestartMaster();
+  const sim::AgentNode& peer = *u.agents()[1];
+  const sim::KernelNetwork& first = u.remote.kernels[u.agents()[0]->name()];
+  u.Await(
+      [&] {
+        return CheckTunnels(u) == u.agent_count() * (u.agent_count() - 1) &&
+               first.Find("peers", peer.ip()) == nullptr;
+      },
+      60s, "all hosts encrypt, and refuse traffic in clear");
+  u.Require(u.AskMaster("GET", "/network")["encrypted"].AsBool(),
+            "the master shows that the network is encrypted");
+  u.Checkpoint();
+}
+
+// Without the cluster network, the host port behind a password refuses public
+// clients, even after a firewall's reload.
+void GuardAHostPort(User& u) {
+  App web("web");
+  web.Set("portDefinitions", "[{'port':10000}]");
+  web.Label("HAPROXY_GROUP", "none");
+  web.Label("HAPROXY_0_BASIC_AUTH", "ann:$5$salt$" + std::string(43, 'a'));
+  u.Deploy(web);
+  sim::KernelNetwork& kernel = u.remote.kernels[u.AnyTask(web).agent->name()];
+  const json::Value tasks = u.Get(web.Path() + "/tasks");
+  int port = 0;
+  for (const json::Value& task : tasks["tasks"].items()) {
+    for (const json::Value& each : task["ports"].items())
+      port = static_cast<int>(each.AsInt());
+  }
+  const auto await_guard = [&] {
+    u.Await([&] { return !kernel.Admits("192.0.2.9", port); }, 15s,
+            "a host port does not bypass a password");
+    u.Require(kernel.Admits("10.9.9.9", port) && kernel.Admits("192.0.2.9", 22),
+              "private networks and other ports are not affected");
+  };
+  await_guard();
+  if (u.Toss()) u.RestartMaster();
+  kernel.FlushRules();
+  await_guard();
+  u.AwaitEnd(u.Submit("DELETE", web.Path()));
+  u.Await([&] { return kernel.Admits("192.0.2.9", port); }, 15s,
+          "the rule ends with its task");
+}
+
 }  // namespace
 
 std::vector<Operation> NetworkOperations() {
   return {{"routes", RouteToServices},      {"primary", RouteToThePrimary},
           {"sidecars", FollowWithASidecar}, {"name-servers", AwaitNameServers},
-          {"balancers", AwaitBalancers},    {"addresses", AnnounceAnAddress}};
+          {"balancers", AwaitBalancers},    {"addresses", AnnounceAnAddress},
+          {"encryption", StartEncryption},  {"guarded-ports", GuardAHostPort}};
 }
 
 }  // namespace quorate::scenarios::engine

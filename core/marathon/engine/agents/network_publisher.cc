@@ -24,6 +24,7 @@
 #include "core/overlay/addresses.h"
 #include "core/overlay/names.h"
 #include "core/overlay/overlay.pb.h"
+#include "core/overlay/public_address.h"
 
 namespace quorate::marathon {
 namespace {
@@ -257,7 +258,15 @@ void NetworkPublisher::Flush() {
   if (!batch.empty()) Send(batch);
 }
 
+void NetworkPublisher::NoteCaller(const std::string& ip) {
+  if (!overlay::IsPublicAddress(ip)) return;
+  overlay::Publication publication;
+  publication.set_caller(overlay::ParseAddress(ip).value_or(0));
+  Send(publication.SerializeAsString());
+}
+
 void NetworkPublisher::PublishAll(bool asked) {
+  NoteCaller(context_.options.own_ip);
   for (auto& [id, bytes] : published_) bytes.clear();
   for (const auto& [id, workload] : context_.state.workloads) {
     published_[id].clear();

@@ -34,6 +34,10 @@ class NetworkPublisher {
   // list, because it may not know the extension.
   void PublishAll(bool asked);
 
+  // Lets a load balancer or a Marathon at `ip` reach guarded host ports. The
+  // master keeps the address only in memory, so callers repeat this.
+  void NoteCaller(const std::string& ip);
+
  private:
   void Send(const std::string& publication);
 
