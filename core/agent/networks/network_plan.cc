@@ -58,7 +58,7 @@ absl::Status NormalizeMappings(NetworkInfo* network) {
 
 // "host", "none", the name of a network, or empty to leave it to NetworkInfo.
 std::string DockerNetwork(const DockerInfo& docker,
-                          const DockerParameters& parameters) {
+                          const launch_spec::DockerParameters& parameters) {
   if (parameters.network == "bridge") return kBridgeNetwork;
   if (!parameters.network.empty()) return parameters.network;
   if (docker.network() == DockerInfo::BRIDGE) return kBridgeNetwork;
@@ -153,7 +153,8 @@ bool HoldsPort(const Launch* launch, uint32_t port) {
 
 absl::StatusOr<NetworkPlan> PlanNetworks(const ContainerConfig& config) {
   const ContainerInfo& container = config.container;
-  ASSIGN_OR_RETURN(auto parameters, ParseDockerParameters(container));
+  ASSIGN_OR_RETURN(auto parameters,
+                   launch_spec::ParseDockerParameters(container));
   NetworkPlan plan{.parameters = std::move(parameters)};
   plan.networks.assign(container.network_infos().begin(),
                        container.network_infos().end());
@@ -164,7 +165,7 @@ absl::StatusOr<NetworkPlan> PlanNetworks(const ContainerConfig& config) {
     plan.parameters.network.clear();
   }
   absl::Status status;
-  if (IsDockerType(container))
+  if (launch_spec::IsDockerType(container))
     status = AddDockerNetwork(container.docker(), &plan);
   std::set<std::string> names;
   for (NetworkInfo& network : plan.networks) {
@@ -214,7 +215,7 @@ std::vector<std::string> UnofferedPortsOf(const Launch& launch,
 }
 
 absl::Status CheckHostPorts(const Launch& launch, const NetworkPlan& plan) {
-  if (!IsDockerType(launch.config.container) ||
+  if (!launch_spec::IsDockerType(launch.config.container) ||
       !UnofferedPortsOf(launch, plan).empty())
     return absl::OkStatus();
   for (const NetworkInfo& network : plan.networks) {
@@ -228,20 +229,19 @@ absl::Status CheckHostPorts(const Launch& launch, const NetworkPlan& plan) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<overlay::RestrictedPorts> RestrictedPortsOf(
-    const Launch& launch) {
+absl::StatusOr<overlay::RestrictedPorts> RestrictedPortsOf(const Launch& launch,
+                                                           const char* name) {
   absl::string_view text;
   for (const auto& variable : launch.config.command.environment().variables()) {
-    if (variable.name() == overlay::kRestrictedPortsVariable)
-      text = variable.value();
+    if (variable.name() == name) text = variable.value();
   }
-  auto ports = overlay::ParseRestrictedPorts(text);
+  auto ports = overlay::ParseRestrictedPorts(text, name);
   if (!ports.ok()) return ports;
   for (const auto& [port, networks] : *ports) {
     if (HoldsPort(&launch, port)) continue;
     return absl::InvalidArgumentError(
-        absl::StrCat(overlay::kRestrictedPortsVariable, " names the port ",
-                     port, ", which is not among the task's resources"));
+        absl::StrCat(name, " names the port ", port,
+                     ", which is not among the task's resources"));
   }
   return ports;
 }

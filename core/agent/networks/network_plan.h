@@ -8,8 +8,8 @@
 
 #include "absl/status/statusor.h"
 #include "core/agent/containerizer/launch_step.h"
-#include "core/agent/docker/docker_parameters.h"
 #include "core/api/mesos.pb.h"
+#include "core/launch_spec/docker_parameters.h"
 #include "core/overlay/restricted_ports.h"
 
 namespace quorate::agent {
@@ -23,7 +23,7 @@ struct NetworkPlan {
   // Each has a name. Port mappings have one lower-case protocol.
   std::vector<mesos::v1::NetworkInfo> networks;
   std::string hostname;  // Empty if none was requested.
-  DockerParameters parameters;
+  launch_spec::DockerParameters parameters;
   // The cluster networks share one interface, which is the only item of
   // `networks`.
   std::vector<std::string> cluster_networks = {};
@@ -40,9 +40,9 @@ absl::StatusOr<NetworkPlan> PlanNetworks(const ContainerConfig& config);
 // its executor, or else those of UnofferedPortsOf.
 absl::Status CheckHostPorts(const Launch& launch, const NetworkPlan& plan);
 
-// Reads overlay::kRestrictedPortsVariable, which may name only such ports.
-absl::StatusOr<overlay::RestrictedPorts> RestrictedPortsOf(
-    const Launch& launch);
+// Reads a variable of restricted_ports.h, which may name only such ports.
+absl::StatusOr<overlay::RestrictedPorts> RestrictedPortsOf(const Launch& launch,
+                                                           const char* name);
 
 // The ports, such as "53/udp", that a Compose service on the cluster network
 // maps although they are not among its resources. It may, if they are free.

@@ -9,13 +9,14 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/networks/cluster_attachment.h"
 #include "core/agent/networks/cni.h"
 #include "core/agent/networks/default_dns.h"
 #include "core/agent/overlay/overlay_member.h"
 #include "core/json/value.h"
+#include "core/launch_spec/annotate.h"
+#include "core/launch_spec/docker_parameters.h"
 #include "core/overlay/names.h"
 
 namespace quorate::agent {
@@ -123,9 +124,14 @@ bool NetworkStep::MayOverlap(const Launch& launch, Stage earlier) const {
 absl::Status NetworkStep::RestrictPorts(const Launch& launch) {
   if (overlay_ == nullptr || launch.config.kind == Kind::kDebug)
     return absl::OkStatus();
-  const auto ports = RestrictedPortsOf(launch);
-  if (ports.ok()) overlay_->RestrictPorts(launch.config.id, *ports);
-  return ports.status();
+  const auto restricted =
+      RestrictedPortsOf(launch, overlay::kRestrictedPortsVariable);
+  if (!restricted.ok()) return restricted.status();
+  const auto guarded =
+      RestrictedPortsOf(launch, overlay::kGuardedPortsVariable);
+  if (guarded.ok())
+    overlay_->RestrictPorts(launch.config.id, *restricted, *guarded);
+  return guarded.status();
 }
 
 void NetworkStep::Prepare(Launch& launch, Done done) {
@@ -156,20 +162,20 @@ void NetworkStep::Join(Launch& launch, Done done) {
   if (!allowed.ok()) return done(allowed);
   if (plan->cluster_networks.empty())
     return Create(launch, *plan, std::move(done));
-  overlay_->Admit(launch.config.id,
-                  MembershipOfPlan(*plan, launch.config.sandbox),
-                  [this, &launch, plan = *plan,
-                   done = std::move(done)](const absl::Status& status) mutable {
-                    if (!status.ok())
-                      return done(Annotate(kCannotJoinCluster, status));
-                    plan.cluster_configuration =
-                        RenderCniNetwork(overlay_->config(), addresses_dir_);
-                    overlay_->CheckPortsAreFree(
-                        launch.config.id, UnofferedPortsOf(launch, plan),
-                        [this, &launch, plan, done](const absl::Status& free) {
-                          free.ok() ? Create(launch, plan, done) : done(free);
-                        });
-                  });
+  overlay_->Admit(
+      launch.config.id, MembershipOfPlan(*plan, launch.config.sandbox),
+      [this, &launch, plan = *plan,
+       done = std::move(done)](const absl::Status& status) mutable {
+        if (!status.ok())
+          return done(launch_spec::Annotate(kCannotJoinCluster, status));
+        plan.cluster_configuration =
+            RenderCniNetwork(overlay_->config(), addresses_dir_);
+        overlay_->CheckPortsAreFree(
+            launch.config.id, UnofferedPortsOf(launch, plan),
+            [this, &launch, plan, done](const absl::Status& free) {
+              free.ok() ? Create(launch, plan, done) : done(free);
+            });
+      });
 }
 
 void NetworkStep::Create(Launch& launch, const NetworkPlan& plan, Done done) {
@@ -213,7 +219,8 @@ void NetworkStep::Connect(Launch& launch, const NetworkPlan& plan,
     return overlay_->AwaitRules([this, &launch, plan, done = std::move(done)](
                                     const absl::Status& status) {
       if (!status.ok())
-        return done(Annotate("Cannot block the metadata service", status));
+        return done(
+            launch_spec::Annotate("Cannot block the metadata service", status));
       AddNameFiles(launch, plan, done);
     });
   }
@@ -229,11 +236,12 @@ void NetworkStep::Connect(Launch& launch, const NetworkPlan& plan,
     if (first->has_value()) return done((*first)->ok() ? status : **first);
     *first = status;
   };
-  overlay_->Connect(
-      launch.config.id, *std::move(task),
-      [on_either](const absl::Status& status) {
-        on_either(status.ok() ? status : Annotate(kCannotJoinCluster, status));
-      });
+  overlay_->Connect(launch.config.id, *std::move(task),
+                    [on_either](const absl::Status& status) {
+                      on_either(status.ok() ? status
+                                            : launch_spec::Annotate(
+                                                  kCannotJoinCluster, status));
+                    });
   ProvideNames(launch, plan, on_either);
 }
 
@@ -317,7 +325,7 @@ DefaultDns NetworkStep::DefaultDnsOf(const Launch& launch) const {
   const Namespace* network = Find(launch);
   if (network != nullptr && network->networks.empty()) return {};
   return SelectDefaultDns(
-      default_dns_, IsDockerType(launch.config.container),
+      default_dns_, launch_spec::IsDockerType(launch.config.container),
       network ? network->networks.front().name() : kHostNetworkEntry);
 }
 
@@ -360,7 +368,8 @@ void NetworkStep::ProvideNames(Launch& launch, const NetworkPlan& plan,
       overlay::ParseAddress(network->addresses.front()).value_or(0),
       [this, &launch, plan,
        done = std::move(done)](const absl::Status& status) {
-        if (!status.ok()) return done(Annotate(kCannotJoinCluster, status));
+        if (!status.ok())
+          return done(launch_spec::Annotate(kCannotJoinCluster, status));
         AddNameFiles(launch, plan, done);
       });
 }
@@ -394,7 +403,7 @@ void NetworkStep::AddNameFiles(Launch& launch, const NetworkPlan& plan,
       [&launch, done = std::move(done)](
           const absl::StatusOr<std::vector<io::Mount>>& files) {
         if (!files.ok()) {
-          return done(Annotate(
+          return done(launch_spec::Annotate(
               "Cannot write the container's /etc/hosts and /etc/resolv.conf",
               files.status()));
         }
@@ -450,7 +459,7 @@ void NetworkStep::SetServing(const Launch& launch, bool serving) {
 
 void NetworkStep::Cleanup(const Launch& launch, Done done) {
   hosts_readers_.erase(launch.config.id);
-  if (overlay_) overlay_->RestrictPorts(launch.config.id, {});
+  if (overlay_) overlay_->RestrictPorts(launch.config.id, {}, {});
   if (overlay_) overlay_->KeepFromMetadata(launch.config.id, {});
   if (overlay_) overlay_->GuardBridgePorts(launch.config.id, {});
   if (namespaces_.erase(launch.config.id) > 0) PublishAliases();

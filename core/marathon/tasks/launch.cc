@@ -1,6 +1,7 @@
 #include "core/marathon/tasks/launch.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
+#include "core/discovery/service.h"
 #include "core/haproxy/port_request.h"
 #include "core/haproxy/settings.h"
 #include "core/marathon/catalog/claims.h"
@@ -88,8 +90,8 @@ std::set<std::string> VariablesNeededBy(const RunSpec& spec) {
 
 // Programs listen on HOST and PORT, so a Compose service gets the agent's
 // address or port under those names only if its file reads them. The image's
-// own values take precedence. A service that 3.1 has created keeps all of
-// Marathon's.
+// own values take precedence. A service without a recorded creation (see
+// Workload::created_at) keeps all of Marathon's, on which it may rely.
 Env VariablesOfLaunch(const Launch& launch, size_t task) {
   const auto with_prefix = [&](absl::string_view prefix) {
     return TaskEnvironment(launch.instance, task, launch.ports, prefix,
@@ -118,25 +120,58 @@ Env VariablesOfLaunch(const Launch& launch, size_t task) {
   return env;
 }
 
-// The networks that a host port admits besides the agents' hosts, so that no
-// client can go around its route's rules. No value if it admits all clients.
-std::optional<std::set<std::string>> NetworksAdmittedTo(
-    const haproxy::PortRequest& port, const Launch& launch) {
+// The ways in which a route protects its app.
+struct RouteProtection {
+  std::set<std::string> allowed_networks;
+  bool needs_password = false;
+  bool needs_tls = false;
+  bool has_plain_port = false;
+};
+
+RouteProtection ProtectionOf(const haproxy::PortRequest& port,
+                             const RunSpec& spec) {
   const haproxy::Exposure& route = port.exposure;
   const haproxy::Settings usual;
   const bool has_plain_port =
       route.certificate.empty() && route.bind.port != 0 &&
       route.bind.port != usual.http_port && route.bind.port != usual.https_port;
-  const bool needs_tls =
-      !route.certificate.empty() ||
-      (route.redirect_to_https && (!route.hosts.empty() || !has_plain_port));
-  const bool needs_password = launch.spec.labels.contains(
-      absl::StrCat("HAPROXY_", port.index, "_BASIC_AUTH"));
+  return {.allowed_networks = route.allowed_networks,
+          .needs_password = spec.labels.contains(
+              absl::StrCat("HAPROXY_", port.index, "_BASIC_AUTH")),
+          .needs_tls = !route.certificate.empty() ||
+                       (route.redirect_to_https &&
+                        (!route.hosts.empty() || !has_plain_port)),
+          .has_plain_port = has_plain_port};
+}
+
+// The host ports through which a client could go around a route's protection.
+std::map<uint32_t, RouteProtection> ProtectedPortsOf(const Launch& launch,
+                                                     size_t task) {
+  std::map<uint32_t, RouteProtection> ports;
+  if (!UsesBalancers(launch.spec)) return ports;
+  const discovery::Service service = ServiceOf(launch.spec);
+  for (const auto& port : haproxy::ReadLabels(launch.spec.id, service).ports) {
+    if (port.index >= launch.ports.size()) continue;
+    const BoundPort& bound = launch.ports[port.index];
+    if (!bound.host || bound.declared.task != task) continue;
+    const RouteProtection route = ProtectionOf(port, launch.spec);
+    // Agents restrict only offered ports. The user has published any other.
+    if (!route.allowed_networks.empty() ||
+        ((route.needs_password || route.needs_tls) &&
+         !UnofferedPortsOf(launch.spec).contains({*bound.host, "tcp"})))
+      ports[*bound.host] = route;
+  }
+  return ports;
+}
+
+// The networks that a restricted port admits besides the agents' hosts. No
+// value if a load balancer may be anywhere, so that the port is only guarded.
+std::optional<std::set<std::string>> NetworksAdmittedTo(
+    const RouteProtection& route, const Launch& launch) {
   const bool knows_balancers = launch.settings.servers_have_agents;
-  if (needs_password && knows_balancers) return std::set<std::string>();
+  if (route.needs_password && knows_balancers) return std::set<std::string>();
   if (!route.allowed_networks.empty()) return route.allowed_networks;
-  if (!needs_password && !needs_tls) return std::nullopt;
-  if (knows_balancers && !has_plain_port) return std::set<std::string>();
+  if (knows_balancers && !route.has_plain_port) return std::set<std::string>();
   // A load balancer on a host without an agent must still reach the port. That
   // host is in a private network only if the agent is.
   if (!knows_balancers && overlay::IsPublicAddress(launch.instance.agent->ip))
@@ -145,30 +180,25 @@ std::optional<std::set<std::string>> NetworksAdmittedTo(
                                "192.168.0.0/16"};
 }
 
-overlay::RestrictedPorts RestrictedPortsOf(const Launch& launch, size_t task) {
-  overlay::RestrictedPorts ports;
-  if (!UsesBalancers(launch.spec)) return ports;
-  const haproxy::Service service = ServiceOf(launch.spec);
-  for (const auto& port : haproxy::ReadLabels(launch.spec.id, service).ports) {
-    if (port.index >= launch.ports.size()) continue;
-    const BoundPort& bound = launch.ports[port.index];
-    if (!bound.host || bound.declared.task != task) continue;
-    // Its user has published such a port, and agents restrict only offered
-    // ones.
-    if (port.exposure.allowed_networks.empty() &&
-        UnofferedPortsOf(launch.spec).contains({*bound.host, "tcp"}))
-      continue;
-    if (auto networks = NetworksAdmittedTo(port, launch))
-      ports[*bound.host] = *std::move(networks);
+void AddPortRules(const Launch& launch, size_t task, Env& env) {
+  overlay::RestrictedPorts restricted, guarded;
+  for (const auto& [port, route] : ProtectedPortsOf(launch, task)) {
+    if (auto networks = NetworksAdmittedTo(route, launch))
+      restricted[port] = *std::move(networks);
+    guarded[port] =
+        route.needs_password ? std::set<std::string>() : route.allowed_networks;
   }
-  return ports;
+  if (!restricted.empty())
+    env[overlay::kRestrictedPortsVariable] = {
+        overlay::FormatRestrictedPorts(restricted)};
+  if (!guarded.empty())
+    env[overlay::kGuardedPortsVariable] = {
+        overlay::FormatRestrictedPorts(guarded)};
 }
 
 void SetEnvironment(const Launch& launch, size_t task, CommandInfo* command) {
   Env env = VariablesOfLaunch(launch, task);
-  if (const auto ports = RestrictedPortsOf(launch, task); !ports.empty())
-    env[overlay::kRestrictedPortsVariable] = {
-        overlay::FormatRestrictedPorts(ports)};
+  AddPortRules(launch, task, env);
   for (auto& [name, value] : env) {
     auto& variable = *command->mutable_environment()->add_variables();
     variable.set_name(name);
