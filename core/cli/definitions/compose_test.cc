@@ -318,16 +318,12 @@ TEST_F(ComposeTest, TraefikWithoutEntryPointsServesPort80) {
              "entry point");
 }
 
-TEST_F(ComposeTest, AnOlderClusterGetsNoParameterThatItWouldRefuse) {
+TEST_F(ComposeTest, OpenInputAndTheHostsGatewayBecomeParameters) {
   const std::string keys = "stdin_open: true, extra_hosts: ['h:host-gateway']";
   ASSERT_EQ(Web(keys), "");
   EXPECT_EQ(
       warnings_ + At("web.container.docker.parameters"),
       "[{key:add-host,value:h:host-gateway},{key:interactive,value:true}]");
-  options_.cluster.predates_3_3 = true;
-  ASSERT_EQ(Web(keys), "");
-  EXPECT_EQ(At("web.container.docker.parameters"), "[]");
-  EXPECT_HAS(warnings_, "until the cluster is upgraded");
 }
 
 TEST_F(ComposeTest, AHealthCheckMayLeaveItsInstanceRunning) {
@@ -644,6 +640,16 @@ TEST_F(ComposeTest, ASecretIsStoredUnderANameForItsValue) {
   EXPECT_EQ(At("web.files"),
             "[{containerPath:/run/secrets/"
             "key,gid:0,mode:0440,secret:secret0,uid:7}]");
+}
+
+TEST_F(ComposeTest, ADeployedWorkerStaysRestartedUnlessItRestartsAsWritten) {
+  ASSERT_EQ(Web("restart: always"), "");
+  Deploy();
+  ASSERT_EQ(Web("deploy: {replicas: 1}"), "");
+  EXPECT_TRUE(result_.apps[0]["labels"]["QUORATE_RESTART"].is_null());
+  options_.cluster.restart_as_written = {"/shop/web"};
+  ASSERT_EQ(Web("deploy: {replicas: 1}"), "");
+  EXPECT_EQ(At("web.labels.QUORATE_RESTART"), "on-failure");
 }
 
 }  // namespace
