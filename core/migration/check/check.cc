@@ -155,7 +155,7 @@ std::vector<Finding> CheckExport(const Export& file, const FlagJudge& judge) {
   CheckFlags(file, judge, out);
   CheckMarathonSettings(file, out);
   CheckDefinitions(file, rehearsal, out);
-  CheckVolumes(file, rehearsal.state().catalog, out);
+  CheckVolumes(file, rehearsal.catalog(), out);
   CheckRoom(file, out);
   ListManualChecks(file, out);
   std::vector<Finding> findings = out.Take();

@@ -9,8 +9,8 @@
 #include "core/chronos/job/job_lint.h"
 #include "core/client/apps.h"
 #include "core/client/jobs.h"
+#include "core/marathon/requests/lint.h"
 #include "core/marathon/spec/policy.h"
-#include "core/marathon/views/warnings.h"
 #include "core/migration/check/parts.h"
 #include "core/migration/definitions/definitions.h"
 #include "core/migration/file/records.h"
@@ -133,11 +133,11 @@ bool DefinitionChecker::Report(absl::string_view kind, absl::string_view name,
 }
 
 void DefinitionChecker::CheckSpecs() {
-  const marathon::State& state = rehearsal_.state();
+  const marathon::Catalog& catalog = rehearsal_.catalog();
   std::vector<std::string> ids;
-  for (const auto& [id, spec] : state.catalog.specs()) ids.push_back(id);
-  marathon::WarningsById warnings = marathon::FindWarnings(state, {}, ids);
-  for (const auto& [id, spec] : state.catalog.specs()) {
+  for (const auto& [id, spec] : catalog.specs()) ids.push_back(id);
+  marathon::WarningsById warnings = marathon::LintDefinitions(catalog, {}, ids);
+  for (const auto& [id, spec] : catalog.specs()) {
     const std::string object = StrCat(spec->app() ? "app " : "pod ", id);
     if (!warnings[id].obstacle.empty()) {
       out_.Block(object, "no instance can start: " + warnings[id].obstacle,

@@ -20,11 +20,11 @@ Rehearsal::Rehearsal(marathon::SpecRules rules, double now)
       now_ms_(static_cast<int64_t>(std::clamp(now, 0.0, 1e10) * 1000)) {}
 
 marathon::EditContext Rehearsal::Context() const {
-  return {.catalog = state_.catalog, .rules = rules_};
+  return {.catalog = catalog_, .rules = rules_};
 }
 
 absl::Status Rehearsal::Apply(const absl::StatusOr<marathon::Change>& change) {
-  if (change.ok()) state_.catalog.Apply(*change);
+  if (change.ok()) catalog_.Apply(*change);
   std::vector<std::string> problems;
   for (const marathon::Problem& each : marathon::ProblemsOf(change.status())) {
     problems.push_back(absl::StrCat(each.path, ": ", each.error));

@@ -11,8 +11,8 @@
 #include "absl/status/statusor.h"
 #include "core/chronos/job/job.pb.h"
 #include "core/json/value.h"
+#include "core/marathon/catalog/catalog.h"
 #include "core/marathon/requests/context.h"
-#include "core/marathon/state/state.h"
 
 namespace quorate::migration {
 
@@ -28,7 +28,7 @@ class Rehearsal {
   absl::StatusOr<chronos::JobDefinition> AddJob(const json::Value& job);
 
   // Holds the groups, apps and pods that were accepted.
-  const marathon::State& state() const { return state_; }
+  const marathon::Catalog& catalog() const { return catalog_; }
 
  private:
   marathon::EditContext Context() const;
@@ -36,7 +36,7 @@ class Rehearsal {
 
   const marathon::SpecRules rules_;
   const int64_t now_ms_;
-  marathon::State state_;
+  marathon::Catalog catalog_;
   std::set<std::string> jobs_;
 };
 

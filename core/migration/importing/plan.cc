@@ -213,7 +213,7 @@ void Planner::Residents() {
   Index specs = IndexBy(cluster_.apps, "id");
   specs.merge(IndexBy(cluster_.pods, "id"));
   const auto has_app = [&](const std::string& id) {
-    return specs.contains(id) || rehearsal_.state().catalog.FindSpec(id);
+    return specs.contains(id) || rehearsal_.catalog().FindSpec(id);
   };
   for (const Value& record : file_.agents) {
     const auto agent = client::As<client::Agent>(record);

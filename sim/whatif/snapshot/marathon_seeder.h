@@ -41,9 +41,7 @@ class MarathonSeeder {
     std::string instance_id;
   };
 
-  const marathon::Catalog& catalog() const {
-    return definitions_.state().catalog;
-  }
+  const marathon::Catalog& catalog() const { return definitions_.catalog(); }
   void ReadOptions();
   void ReadDefinitions();
   // Takes a task id or a reservation's label, in any of Marathon's forms.
