@@ -9,6 +9,7 @@
 
 #include "core/framework_host/framework_host.h"
 #include "core/history/view.h"
+#include "core/marathon/assembly.h"
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/engine/recorder.h"
@@ -41,18 +42,22 @@ std::string AgentOfCommandTask(const State& state, const std::string& spec_id,
 
 class MarathonLeader final : public framework_host::Leader {
  public:
-  MarathonLeader(std::unique_ptr<Engine> engine, std::unique_ptr<Issuer> issuer,
+  // The API uses `issuer`, which is either `own_issuer` or outlives the leader.
+  MarathonLeader(std::unique_ptr<Assembly> assembly,
+                 std::unique_ptr<Issuer> own_issuer, Issuer* issuer,
                  framework_host::FrameworkHost& host, io::Clock& clock,
                  ApiOptions options)
-      : engine_(std::move(engine)),
+      : assembly_(std::move(assembly)),
+        engine_(assembly_->engine()),
         host_(host),
-        issuer_(std::move(issuer)),
-        api_(*engine_, host, clock, std::move(options)) {}
+        issuer_(std::move(own_issuer)),
+        api_(engine_, assembly_->AddIngress(issuer, clock), host, clock,
+             std::move(options)) {}
 
   void Serve(http::Request request, http::Responder responder) override {
-    Recorder& recorder = engine_->recorder();
+    Recorder& recorder = engine_.recorder();
     if (request.method == "GET" && request.path == history::kPath) {
-      return engine_->WhenDurable(
+      return engine_.WhenDurable(
           [to = std::make_shared<http::Responder>(std::move(responder)),
            response = history::Answer(recorder.history(), request,
                                       host_.CallerOf(request))]() mutable {
@@ -69,7 +74,7 @@ class MarathonLeader final : public framework_host::Leader {
     const std::optional<TaskIdParts> parts = ParseTaskId(task_id);
     if (!parts) return std::nullopt;
     if (const history::Event* end =
-            engine_->recorder().history().FindTask(parts->spec_id, task_id)) {
+            engine_.recorder().history().FindTask(parts->spec_id, task_id)) {
       return framework_host::TaskLocation{
           .owner = parts->spec_id,
           .framework_id = end->task->framework_id,
@@ -78,7 +83,7 @@ class MarathonLeader final : public framework_host::Leader {
           .directory = end->task->directory,
           .host = end->host};
     }
-    const State& state = engine_->state();
+    const State& state = engine_.state();
     const bool in_pod = !task_id.starts_with(parts->instance_id + "._app.");
     return framework_host::TaskLocation{
         .owner = parts->spec_id,
@@ -88,17 +93,16 @@ class MarathonLeader final : public framework_host::Leader {
         .executor_id = in_pod ? PodExecutorId(parts->instance_id) : ""};
   }
 
-  std::string Isolation() const override { return engine_->Isolation(); }
-  absl::Status CheckInvariants() override {
-    return engine_->SampleInvariants();
-  }
+  std::string Isolation() const override { return engine_.Isolation(); }
+  absl::Status CheckInvariants() override { return engine_.SampleInvariants(); }
 
-  Engine& engine() { return *engine_; }
+  Assembly& assembly() { return *assembly_; }
   const Api& api() const { return api_; }
   Issuer* issuer() const { return issuer_.get(); }
 
  private:
-  const std::unique_ptr<Engine> engine_;
+  const std::unique_ptr<Assembly> assembly_;
+  Engine& engine_;
   framework_host::FrameworkHost& host_;
   const std::unique_ptr<Issuer> issuer_;
   Api api_;
@@ -116,6 +120,7 @@ class Marathon final : public framework_host::Framework {
     engine.party_of = [&host](const std::string& id) {
       return host.CallerOf({}).PartyOf(id);
     };
+    engine.own_ip = host.options().advertise.ip;
     if (engine.hostname.empty()) engine.hostname = host.options().hostname;
     AddLocalRoutes(host, environment.clock(), [&host]() -> const Api* {
       auto* leader = static_cast<MarathonLeader*>(host.leader());
@@ -125,55 +130,53 @@ class Marathon final : public framework_host::Framework {
 
   absl::StatusOr<std::unique_ptr<framework_host::Leader>> Lead(
       const framework_host::Term& term) override {
-    absl::StatusOr<std::unique_ptr<Engine>> engine =
+    absl::StatusOr<std::unique_ptr<Assembly>> assembly =
         Recover(environment_, term.store);
-    if (!engine.ok()) return engine.status();
+    if (!assembly.ok()) return assembly.status();
     std::unique_ptr<Issuer> issuer;
     if (options_.new_acme_backend) {
-      issuer =
-          std::make_unique<Issuer>(environment_, term.store, (*engine)->state(),
-                                   options_.new_acme_backend(environment_));
+      issuer = std::make_unique<Issuer>(
+          environment_, term.store, (*assembly)->engine().state(),
+          options_.new_acme_backend(environment_));
     }
-    ApiOptions api = ApiOptionsOf(issuer.get(), term.store);
+    Issuer* const used = issuer.get();
     return std::make_unique<MarathonLeader>(
-        *std::move(engine), std::move(issuer), host_, environment_.clock(),
-        std::move(api));
+        *std::move(assembly), std::move(issuer), used, host_,
+        environment_.clock(), api_options());
   }
 
   // The view reads the certificates from the leader's issuer, because one of
   // its own would order more. Its API has the real clock, for heartbeats.
   std::unique_ptr<framework_host::Leader> View(io::Environment& frozen,
                                                store::Store& copy) override {
-    absl::StatusOr<std::unique_ptr<Engine>> engine = Recover(frozen, copy);
-    if (!engine.ok()) {
-      LOG(ERROR) << "cannot read the stored state: " << engine.status();
+    absl::StatusOr<std::unique_ptr<Assembly>> assembly = Recover(frozen, copy);
+    if (!assembly.ok()) {
+      LOG(ERROR) << "cannot read the stored state: " << assembly.status();
       return nullptr;
     }
     return std::make_unique<MarathonLeader>(
-        *std::move(engine), nullptr, host_, environment_.clock(),
-        ApiOptionsOf(static_cast<MarathonLeader*>(host_.leader())->issuer(),
-                     copy));
+        *std::move(assembly), nullptr,
+        static_cast<MarathonLeader*>(host_.leader())->issuer(), host_,
+        environment_.clock(), api_options());
   }
 
  private:
-  absl::StatusOr<std::unique_ptr<Engine>> Recover(io::Environment& environment,
-                                                  store::Store& store) {
+  absl::StatusOr<std::unique_ptr<Assembly>> Recover(
+      io::Environment& environment, store::Store& store) {
     EngineOptions options = options_.engine;
     if (options.webui_url.empty()) {
       options.webui_url =
           io::UrlPrefix(environment_.network()) + host_.address();
     }
-    return Engine::Recover(
+    return Assembly::Recover(
         environment, store, host_.options().master, std::move(options),
         [this](const std::string& reason) { host_.Abdicate(reason); });
   }
 
-  ApiOptions ApiOptionsOf(Issuer* issuer, store::Store& store) const {
+  ApiOptions api_options() const {
     return {.rules = options_.rules,
             .event_stream_max_outstanding_messages =
-                options_.event_stream_max_outstanding_messages,
-            .issuer = issuer,
-            .store = &store};
+                options_.event_stream_max_outstanding_messages};
   }
 
   io::Environment& environment_;
@@ -192,7 +195,11 @@ framework_host::FrameworkFactory NewFactory(MarathonOptions options) {
 }
 
 Engine& EngineOf(framework_host::Leader& leader) {
-  return static_cast<MarathonLeader&>(leader).engine();
+  return static_cast<MarathonLeader&>(leader).assembly().engine();
+}
+
+VolumeParts& VolumePartsOf(framework_host::Leader& leader) {
+  return static_cast<MarathonLeader&>(leader).assembly().volume_parts();
 }
 
 }  // namespace quorate::marathon

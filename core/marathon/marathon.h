@@ -1,5 +1,5 @@
 // Marathon as a framework for a FrameworkHost: the routes that every instance
-// serves, and the engine and the API of each term of leadership.
+// serves, and the Assembly and the API of each term of leadership.
 //
 //   framework_host::FrameworkHost host(environment, host_options);
 //   absl::Status started = host.Start(marathon::NewFactory(options));
@@ -17,6 +17,7 @@ namespace quorate::marathon {
 
 struct AcmeBackend;
 class Engine;
+struct VolumeParts;
 
 struct MarathonOptions {
   // mesos_role and gpu_resources are taken from `rules`. An empty hostname or
@@ -30,8 +31,9 @@ struct MarathonOptions {
 
 framework_host::FrameworkFactory NewFactory(MarathonOptions options);
 
-// Returns the engine of `leader`, which must be a Marathon leader.
+// `leader` must be a Marathon leader.
 Engine& EngineOf(framework_host::Leader& leader);
+VolumeParts& VolumePartsOf(framework_host::Leader& leader);
 
 }  // namespace quorate::marathon
 

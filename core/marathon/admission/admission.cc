@@ -43,7 +43,7 @@ void CheckRightToForce(Review& review) {
 void CheckUploads(Review& review) {
   if (review.intent.dry_run && !review.intent.is_rollback) return;
   for (const MissingUpload& missing :
-       FindMissingUploads(review.engine, review.change)) {
+       FindMissingUploads(review.files, review.change)) {
     review.Refuse(InvalidField(
         "/container/volumes",
         absl::StrCat("Marathon does not have the files for '", missing.path,
@@ -267,21 +267,6 @@ absl::StatusOr<Admitted> Admit(const Applicant& applicant, EditContext context,
   ASSIGN_OR_RETURN(Admitted admitted, std::move(review).Verdict());
   admitted.change = std::move(change);
   return admitted;
-}
-
-std::vector<MissingUpload> FindMissingUploads(Engine& engine,
-                                              const Change& change) {
-  std::vector<MissingUpload> missing;
-  for (const auto& [id, entry] : change.specs) {
-    if (!entry.after) continue;
-    for (const auto& [digest, path] : UploadsOf(*entry.after)) {
-      if (!engine.files().Has(UploadName(id, digest)) &&
-          !(entry.before && UploadsOf(*entry.before).contains(digest))) {
-        missing.push_back({id, digest, path});
-      }
-    }
-  }
-  return missing;
 }
 
 }  // namespace quorate::marathon

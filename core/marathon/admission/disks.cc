@@ -17,8 +17,7 @@ void CheckFullDisks(Review& review) {
         entry.after->instances == 0 || !HasLocalData(*entry.after))
       continue;
     for (const auto& [instance_id, instance] : workload->instances.all()) {
-      if (!review.engine.volume_survey().HasFullDisk(instance.agent->id))
-        continue;
+      if (!review.volume_survey.HasFullDisk(instance.agent->id)) continue;
       const std::string text =
           absl::StrCat("The disk of ", instance.agent->name(),
                        " is full, so its instance there could not start again; "

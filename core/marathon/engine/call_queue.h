@@ -13,8 +13,6 @@
 
 namespace quorate::marathon {
 
-using Call = mesos::v1::scheduler::Call;
-
 class CallQueue : public scheduler::CallQueue {
  public:
   CallQueue(Context& context, scheduler::Driver& driver)

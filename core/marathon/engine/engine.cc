@@ -12,15 +12,15 @@
 #include "core/marathon/engine/agents/agent_addresses.h"
 #include "core/marathon/engine/agents/agent_watch.h"
 #include "core/marathon/engine/agents/maintenance.h"
+#include "core/marathon/engine/agents/network_publisher.h"
 #include "core/marathon/engine/agents/shutdowns.h"
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/deployments/deployer.h"
 #include "core/marathon/engine/deployments/early_pulls.h"
 #include "core/marathon/engine/deployments/early_stops.h"
-#include "core/marathon/engine/deployments/image_lookups.h"
 #include "core/marathon/engine/deployments/route_watch.h"
-#include "core/marathon/engine/floating_address.h"
+#include "core/marathon/engine/extension.h"
 #include "core/marathon/engine/instances/failures.h"
 #include "core/marathon/engine/instances/killer.h"
 #include "core/marathon/engine/instances/reconciler.h"
@@ -28,29 +28,18 @@
 #include "core/marathon/engine/instances/socket_watch.h"
 #include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/modes/agent_coverage.h"
-#include "core/marathon/engine/operations/evacuations.h"
-#include "core/marathon/engine/operations/operations.h"
 #include "core/marathon/engine/placement/launch_queue.h"
 #include "core/marathon/engine/placement/launcher.h"
 #include "core/marathon/engine/placement/offer_demand.h"
 #include "core/marathon/engine/placement/room_requests.h"
 #include "core/marathon/engine/private_messages.h"
-#include "core/marathon/engine/projects/commits.h"
-#include "core/marathon/engine/projects/kept_images.h"
-#include "core/marathon/engine/projects/one_off_leases.h"
-#include "core/marathon/engine/projects/project_jobs.h"
-#include "core/marathon/engine/projects/projects.h"
-#include "core/marathon/engine/projects/sources.h"
 #include "core/marathon/engine/recorder.h"
 #include "core/marathon/engine/secret_watch.h"
 #include "core/marathon/engine/supervisor.h"
-#include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/verdict/service_watch.h"
 #include "core/marathon/engine/verdict/summary.h"
-#include "core/marathon/engine/volumes/file_sender.h"
 #include "core/marathon/engine/volumes/host_changes.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
-#include "core/marathon/engine/volumes/path_lookups.h"
 #include "core/marathon/engine/volumes/reservations.h"
 #include "core/marathon/engine/volumes/stranded.h"
 #include "core/marathon/engine/volumes/volume_survey.h"
@@ -58,19 +47,13 @@
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/problem.h"
-#include "core/marathon/storage/keys.h"
 #include "core/marathon/storage/load.h"
 #include "core/overlay/names.h"
 #include "core/scheduler/scheduler.h"
 #include "core/volume_protocol/channel.h"
-#include "core/volume_protocol/files/file_options.h"
 #include "core/volume_protocol/inquiry/channel.h"
 #include "core/wire/agent_list.h"
-#include "core/wire/evacuation/evacuation.h"
 #include "core/wire/evacuation/power_off.h"
-#include "core/wire/followers.h"
-#include "core/wire/project_jobs/names.h"
-#include "core/wire/project_jobs/project_jobs.pb.h"
 #include "core/wire/room/room.h"
 #include "core/wire/suspected_agents.h"
 #include "io/environment.h"
@@ -109,7 +92,6 @@ class Engine::Core final : public scheduler::Scheduler,
         state(std::move(loaded)),
         journal(environment.clock(), store, [this] { OnEndOfTurn(); }),
         context{environment.clock(), random_, options, *state, journal},
-        files(context, store),
         driver(environment,
                {.master = location,
                 .framework = InfoToSubscribeWith(options, *state),
@@ -127,13 +109,16 @@ class Engine::Core final : public scheduler::Scheduler,
         deployer(context),
         supervisor(context, tracker, reservations, launcher, deployer) {}
 
-  void Start() {
+  void Start(EngineListener& to) {
+    listener = &to;
+    recorder.Load(stored.state());
     RouteMessages();
     context.services = &services;
     context.witness = &witness;
-    context.on_change = std::bind_front(&Projects::OnChange, &projects);
+    context.on_change = std::bind_front(&EngineListener::OnChange, listener);
     launcher.set_named_volumes(&named_volumes);
-    launcher.set_offer_hook(std::bind_front(&Transfers::OnOffer, &transfers));
+    launcher.set_offer_hook(
+        std::bind_front(&EngineListener::OnOffer, listener));
     supervisor.PublishTo(network);
     supervisor.set_early_pulls(&early_pulls);
     supervisor.set_coverage(&coverage);
@@ -142,19 +127,9 @@ class Engine::Core final : public scheduler::Scheduler,
     tracker.Recover();
     reservations.Recover();
     deployer.set_on_end(
-        [this](const DeploymentPlan& plan, DeploymentOutcome::Result result) {
-          projects.OnDeploymentEnded(plan, result);
-          leases.OnDeploymentEnded(plan);
-          commits.OnDeploymentEnded(plan);
-        });
+        std::bind_front(&EngineListener::OnDeploymentEnded, listener));
     deployer.Recover();
-    projects.set_observer(std::bind_front(&ProjectJobs::Update, &project_jobs));
-    projects.Recover();
-    commits.Recover();
-    leases.Recover();
-    transfers.Recover();
-    floating.Recover(stored.state());
-    OnRestoredOnce();
+    listener->OnRecovered();
     for (const auto& [id, workload] : state->workloads) context.Touch(workload);
     // The record carries the format of the store, so it is written first.
     journal.SaveFrameworkId(state->framework_id);
@@ -166,13 +141,13 @@ class Engine::Core final : public scheduler::Scheduler,
   void OnEvent(const mesos::v1::scheduler::Event& event) override;
   void OnDisconnected() override;
   void OnError(const std::string& message) override;
-  void OnCallRefused(Call::Type, const absl::Status&) override {
+  void OnCallRefused(mesos::v1::scheduler::Call::Type,
+                     const absl::Status&) override {
     ++refused_calls;
   }
 
  private:
   void RouteMessages();
-  void OnRestoredOnce();
   void OnStatus(const mesos::v1::TaskStatus& status);
   void OnAgentsChanged() override {
     FollowHostChanges(context, tracker, reservations);
@@ -190,8 +165,7 @@ class Engine::Core final : public scheduler::Scheduler,
     early_stops.Watch();
     room.Watch();
     demand.Flush();
-    projects.Flush();
-    sources.Flush();
+    listener->OnEndOfTurn();
     recorder.Flush();
   }
 
@@ -200,6 +174,7 @@ class Engine::Core final : public scheduler::Scheduler,
   io::SeededRandom random_;
 
  public:
+  EngineListener* listener = nullptr;  // Null until Start.
   const store::Store& stored;
   const EngineOptions options;
   const std::unique_ptr<State> state;
@@ -212,9 +187,7 @@ class Engine::Core final : public scheduler::Scheduler,
   size_t unchecked_turns = 0;
   Journal journal;
   Context context;
-  FileStore files;
   Recorder recorder{context};
-  Projects projects{context, files};
   scheduler::Driver driver;
   CallQueue calls;
   MessageDispatcher messages;
@@ -227,48 +200,24 @@ class Engine::Core final : public scheduler::Scheduler,
   Reservations reservations;
   NamedVolumes named_volumes{context, calls, demand, tracker};
   VolumeSurvey volume_survey{context, calls, demand, named_volumes};
-  Transfers transfers{{context, calls, killer, demand, tracker, reservations,
-                       named_volumes, environment_.random()}};
   StrandedResidents stranded;
   Maintenance maintenance;
   HostShutdowns shutdowns{context, calls, maintenance};
   WrittenFiles written_files{context, calls};
-  Evacuations evacuations{context, calls, maintenance, transfers,
-                          written_files};
-  StoredOperations operations{context, maintenance, agent_watch};
   Launcher launcher;
   RouteWatch routes{context};
   Deployer deployer;
   ServiceWatch services{context, calls, tracker, routes,
                         std::bind_front(&Deployer::OnExpired, &deployer)};
   RunWitness witness{context, calls};
-  OneOffLeases leases{context, deployer};
-  Sources sources{context, deployer, environment_.random()};
-  KeptImages kept_images{context, calls, files};
   NetworkPublisher network{context, calls};
   AgentCoverage coverage{context, agent_watch, demand};
   Supervisor supervisor;
   EarlyStops early_stops{context, calls};
   EarlyPulls early_pulls{context, calls};
-  ImageLookups image_lookups{context, calls};
-  PathLookups path_lookups{context, calls};
-  FileSender file_sender{environment_.clock(), calls, files};
-  ProjectJobs project_jobs{context, calls, file_sender};
-  Commits commits{context, sources, operations, projects, project_jobs};
   SecretWatch secret_watch{context, calls};
   RoomRequests room{context, calls, launcher};
-  FloatingAddress floating{context, io::WithoutTls(environment_.network())};
 };
-
-// The key outlasts this term if the search for volumes does.
-void Engine::Core::OnRestoredOnce() {
-  const auto mark = stored.state().find(keys::kRestored);
-  if (mark == stored.state().end() || !mark->second.empty()) return;
-  journal.Put(std::string(keys::kRestored), "noted");
-  commits.OnRestored();
-  transfers.plans().BecomeNewCopy();
-  floating.OnRestored();
-}
 
 void Engine::Core::RouteMessages() {
   using std::bind_front;
@@ -279,12 +228,6 @@ void Engine::Core::RouteMessages() {
       bind_front(&AgentWatch::OnSuspects, &agent_watch));
   messages.FromMaster<wire::SecretNames>(
       wire::kSecretNames, bind_front(&SecretWatch::OnNames, &secret_watch));
-  messages.FromMaster<wire::EvacuationRequest>(
-      wire::kEvacuation, bind_front(&Evacuations::OnRequest, &evacuations));
-  messages.FromMaster<wire::ProjectJobsMessage>(
-      wire::kProjectJobs, bind_front(&ProjectJobs::OnMessage, &project_jobs));
-  messages.FromMaster<std::string>(wire::kHookCalls,
-                                   bind_front(&Sources::OnHookCall, &sources));
   messages.FromMaster<wire::RoomAdvice>(
       wire::kRoom, bind_front(&RoomRequests::OnAnswer, &room));
   messages.FromMaster<std::string>(
@@ -294,25 +237,21 @@ void Engine::Core::RouteMessages() {
                                        [this](const volumes::Report& report) {
                                          agent_watch.OnHolders(report);
                                          volume_survey.OnAgents(report);
-                                         transfers.OnAgents(report);
+                                         listener->OnAgents(report);
                                        });
   messages.FromAgent<volumes::Report>(
       volumes::kChannel, bind_front(&VolumeSurvey::OnReport, &volume_survey));
-  messages.FromAgent<volumes::FileRequest>(
-      volumes::kFilesChannel, bind_front(&FileSender::OnRequest, &file_sender));
   messages.FromAgent<wire::PowerOffNotice>(
       wire::kPowerOff, bind_front(&HostShutdowns::OnNotice, &shutdowns));
   messages.FromAgent<volumes::Answer>(
       volumes::kInquiryChannel,
       [this](const std::string& agent_id, const volumes::Answer& answer) {
         early_pulls.OnAnswer(agent_id, answer);
-        image_lookups.OnAnswer(agent_id, answer);
-        path_lookups.OnAnswer(agent_id, answer);
         written_files.OnAnswer(agent_id, answer);
         sockets.OnAnswer(agent_id, answer);
         services.OnAnswer(agent_id, answer);
         witness.OnAnswer(agent_id, answer);
-        transfers.OnAnswer(agent_id, answer);
+        listener->OnAnswer(agent_id, answer);
       });
 }
 
@@ -340,13 +279,12 @@ void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
   tracker.OnSubscribed();
   volume_survey.OnSubscribed();
   secret_watch.OnSubscribed();
-  kept_images.Report();
-  project_jobs.OnSubscribed();
+  listener->OnSubscribed();
   network.PublishAll(/*asked=*/false);
 }
 
 void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
-  transfers.AdvanceSoon();
+  listener->OnMasterEvent();
   if (event.has_offers()) {
     agent_watch.OnOffers(event.offers());
     stranded.OnOffers(event.offers());
@@ -368,7 +306,7 @@ void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
 }
 
 void Engine::Core::OnStatus(const mesos::v1::TaskStatus& status) {
-  if (transfers.OnStatus(status)) return;
+  if (listener->OnStatus(status)) return;
   ++status_updates;
   reservations.OnStatus(status);
   tracker.OnStatus(status);
@@ -379,7 +317,7 @@ void Engine::Core::OnDisconnected() {
   master.clear();
   reconciler.OnDisconnected();
   secret_watch.OnDisconnected();
-  kept_images.OnDisconnected();
+  listener->OnDisconnected();
   agent_watch.OnDisconnected();
   tracker.OnDisconnected();
   context.Emit({.type = Event::Type::kSchedulerDisconnected});
@@ -402,30 +340,48 @@ void Engine::Core::OnError(const std::string& message) {
       [this, reason] { environment_.Exit(io::kExitFailure, reason); });
 }
 
-absl::StatusOr<std::unique_ptr<Engine>> Engine::Recover(
+absl::StatusOr<std::unique_ptr<Engine>> Engine::Load(
     io::Environment& environment, store::Store& store,
-    const election::MasterLocation& master, EngineOptions options,
+    const store::State& records, const election::MasterLocation& master,
+    EngineOptions options,
     std::function<void(const std::string& reason)> abdicate) {
   auto state = std::make_unique<State>();
-  RETURN_IF_ERROR(LoadState(store.state(), *state));
+  RETURN_IF_ERROR(LoadState(records, *state));
   LOG(INFO) << "loaded " << state->catalog.specs().size() << " apps and pods, "
             << state->task_count() << " tasks and " << state->deployments.size()
             << " deployments";
   auto core =
       std::make_unique<Core>(environment, store, master, std::move(options),
                              std::move(state), std::move(abdicate));
-  RETURN_IF_ERROR(core->transfers.Load(store.state()));
-  RETURN_IF_ERROR(core->operations.Load(store.state()));
-  RETURN_IF_ERROR(core->projects.Load(store.state()));
-  RETURN_IF_ERROR(core->sources.Load(store.state()));
-  core->recorder.Load(store.state());
-  core->Start();
   return std::unique_ptr<Engine>(new Engine(std::move(core)));
 }
 
 Engine::Engine(std::unique_ptr<Core> core) : core_(std::move(core)) {}
 
 Engine::~Engine() = default;
+
+EngineParts Engine::parts() {
+  return {.context = core_->context,
+          .store = core_->stored,
+          .calls = core_->calls,
+          .messages = core_->messages,
+          .agents = core_->agent_watch,
+          .demand = core_->demand,
+          .killer = core_->killer,
+          .network = core_->network,
+          .tracker = core_->tracker,
+          .maintenance = core_->maintenance,
+          .services = core_->services,
+          .routes = core_->routes,
+          .withdrawals = core_->sockets.withdrawals(),
+          .reservations = core_->reservations,
+          .named_volumes = core_->named_volumes,
+          .volume_survey = core_->volume_survey,
+          .written_files = core_->written_files,
+          .deployer = core_->deployer};
+}
+
+void Engine::Start(EngineListener& listener) { core_->Start(listener); }
 
 const State& Engine::state() const { return *core_->state; }
 
@@ -602,40 +558,11 @@ std::string Engine::WaitReason(const Workload& workload) const {
   return absl::StrCat("Marathon is not connected to a Mesos master; ", reason);
 }
 
-NameServers& Engine::name_servers() { return core_->deployer.name_servers(); }
-
-AgentWatch& Engine::agent_watch() { return core_->agent_watch; }
-
 void Engine::RefreshAgents(std::function<void()> done) {
   core_->agent_watch.Refresh(std::move(done));
 }
+
 Recorder& Engine::recorder() { return core_->recorder; }
-
-const std::string& Engine::floating_address() const {
-  return core_->floating.ip();
-}
-
-void Engine::SetFloatingAddress(const std::string& address) {
-  core_->floating.Set(address);
-}
-
-FloatingAddress& Engine::floating() { return core_->floating; }
-
-Sources& Engine::sources() { return core_->sources; }
-
-Commits& Engine::commits() { return core_->commits; }
-
-Projects& Engine::projects() { return core_->projects; }
-
-const ProjectJobs& Engine::project_jobs() const { return core_->project_jobs; }
-
-void Engine::RenewDeadlines(const std::string& project) {
-  core_->project_jobs.RenewDeadline(project);
-  for (const auto& [id, spec] : ServicesOf(state().catalog, project)) {
-    if (const Workload* workload = state().FindWorkload(id))
-      core_->services.RenewDeadline(*workload);
-  }
-}
 
 void Engine::AnswerMaster(
     const char* channel,
@@ -647,34 +574,9 @@ void Engine::AnswerMaster(
       });
 }
 
-ImageLookups& Engine::image_lookups() { return core_->image_lookups; }
-
-PathLookups& Engine::path_lookups() { return core_->path_lookups; }
-WrittenFiles& Engine::written_files() { return core_->written_files; }
-
 std::set<int> Engine::AnsweringPorts(const Workload& workload) const {
   return core_->services.AnsweringPorts(workload);
 }
-
-void Engine::OnBalancerReport(const std::string& name,
-                              std::set<std::string> dropped_task_ids) {
-  core_->sockets.withdrawals().OnBalancerReport(name,
-                                                std::move(dropped_task_ids));
-}
-
-bool Engine::RenewLease(const std::string& id) {
-  return core_->leases.Renew(id);
-}
-
-FileStore& Engine::files() { return core_->files; }
-
-Evacuations& Engine::evacuations() { return core_->evacuations; }
-
-StoredOperations& Engine::operations() { return core_->operations; }
-
-Transfers& Engine::transfers() { return core_->transfers; }
-
-RouteWatch& Engine::routes() { return core_->routes; }
 
 const RouteWatch& Engine::routes() const { return core_->routes; }
 
@@ -683,10 +585,6 @@ const ServiceWatch& Engine::services() const { return core_->services; }
 ServiceSummary Engine::SummaryOf(const Workload& workload) const {
   return Summarize(core_->context, workload);
 }
-
-NamedVolumes& Engine::named_volumes() { return core_->named_volumes; }
-
-VolumeSurvey& Engine::volume_survey() { return core_->volume_survey; }
 
 void Engine::SetObserver(Observer observer) {
   core_->context.observer = std::move(observer);
@@ -747,7 +645,7 @@ absl::Status Engine::CheckInvariants() const {
   core_->reservations.CheckInvariants(check);
   core_->named_volumes.CheckInvariants(check);
   core_->supervisor.CheckInvariants(check);
-  core_->projects.CheckInvariants(core_->stored.state(), check);
+  core_->listener->CheckInvariants(check);
   CheckStored(state(), core_->stored.state(), check);
   return check.status();
 }

@@ -8,6 +8,9 @@
 // to Mesos, events and WhenDurable callbacks wait until all that precedes them
 // is durable. Every answer to a client, including an error or a read, must
 // therefore go through WhenDurable.
+//
+// Projects, the transfers of volumes and ingress stand above the engine; see
+// extension.h.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_ENGINE_H_
 #define QUORATE_CORE_MARATHON_ENGINE_ENGINE_H_
@@ -26,6 +29,7 @@
 #include "core/marathon/engine/options.h"
 #include "core/marathon/state/event.h"
 #include "core/marathon/state/state.h"
+#include "core/store/store.h"
 #include "io/network.h"
 
 namespace quorate::election {
@@ -34,47 +38,37 @@ struct MasterLocation;
 namespace quorate::io {
 class Environment;
 }
-namespace quorate::store {
-class Store;
-}
 
 namespace quorate::marathon {
 
 struct Adoption;
-class AgentWatch;
-class Evacuations;
-class FloatingAddress;
-class FileStore;
-class ImageLookups;
-class PathLookups;
-class NameServers;
-class NamedVolumes;
-class Sources;
-class Commits;
-class StoredOperations;
-class ProjectJobs;
-class Projects;
+class EngineListener;
+struct EngineParts;
 class Recorder;
 class RouteWatch;
-class ServiceWatch;
-class Transfers;
-class VolumeSurvey;
 struct ServiceSummary;
-class WrittenFiles;
+class ServiceWatch;
 
 class Engine {
  public:
   using Observer = std::function<void(const Event&)>;
 
-  // Loads the stored state, resumes its deployments and subscribes to the
-  // master. `abdicate` is called if another scheduler takes over the framework
-  // id. DataLoss if the state cannot be decoded. `environment` and `store`
-  // outlive the engine.
-  static absl::StatusOr<std::unique_ptr<Engine>> Recover(
+  // Loads the state from `records`, which are those of `store` in today's form.
+  // `abdicate` is called if another scheduler takes over the framework id.
+  // DataLoss if the state cannot be decoded. `environment` and `store` outlive
+  // the engine.
+  static absl::StatusOr<std::unique_ptr<Engine>> Load(
       io::Environment& environment, store::Store& store,
-      const election::MasterLocation& master, EngineOptions options,
+      const store::State& records, const election::MasterLocation& master,
+      EngineOptions options,
       std::function<void(const std::string& reason)> abdicate);
   ~Engine();
+
+  // For the construction of features, between Load and Start.
+  EngineParts parts();
+  // Resumes the deployments and subscribes to the master. Call it in the turn
+  // of Load. The engine must not run once `listener` has been destroyed.
+  void Start(EngineListener& listener);
 
   const State& state() const;
   const EngineOptions& options() const;
@@ -149,9 +143,6 @@ class Engine {
   // Calls `done` once state().agents is current, or after 2 s at the latest.
   void RefreshAgents(std::function<void()> done);
 
-  // Keeps a one-off app for another minute. Returns false for any other id.
-  bool RenewLease(const std::string& id);
-
   // Ends the back-off delay and a suspension. NotFound unless `id` is queued.
   absl::Status ResetDelay(const std::string& id);
 
@@ -168,40 +159,11 @@ class Engine {
   // The declared TCP ports on which a new instance of a Compose service listens
   // and gets traffic. It is empty unless the service is being deployed.
   std::set<int> AnsweringPorts(const Workload& workload) const;
-  // The load balancer `name` sends these stopping tasks no new connections.
-  void OnBalancerReport(const std::string& name,
-                        std::set<std::string> dropped_task_ids);
 
-  // Receives the name servers' reports of their progress.
-  NameServers& name_servers();
-  RouteWatch& routes();
-  const RouteWatch& routes() const;
-  const ServiceWatch& services() const;
   ServiceSummary SummaryOf(const Workload& workload) const;
-  NamedVolumes& named_volumes();
-  VolumeSurvey& volume_survey();
-  Transfers& transfers();
-  AgentWatch& agent_watch();
-  Evacuations& evacuations();
-  StoredOperations& operations();
+  const ServiceWatch& services() const;
+  const RouteWatch& routes() const;
   Recorder& recorder();
-
-  // The address that the load balancers share. It is empty if they have none.
-  const std::string& floating_address() const;
-  void SetFloatingAddress(const std::string& address);
-  FloatingAddress& floating();
-
-  FileStore& files();
-  ImageLookups& image_lookups();
-  PathLookups& path_lookups();
-  WrittenFiles& written_files();
-  Projects& projects();
-  Sources& sources();
-  Commits& commits();
-  const ProjectJobs& project_jobs() const;
-  // Call this when a user deploys the project, even without a change. That user
-  // may just have freed a port, or repaired Chronos.
-  void RenewDeadlines(const std::string& project);
 
   // Answers each of the master's messages on `channel` with the result of
   // `answer`. It may be called once for each channel.

@@ -15,19 +15,16 @@
 #include "absl/strings/str_split.h"
 #include "core/framework_host/framework_host.h"
 #include "core/framework_host/request_audit.h"
-#include "core/http/url.h"
-#include "core/marathon/engine/deployments/image_lookups.h"
 #include "core/marathon/engine/deployments/name_servers.h"
-#include "core/marathon/engine/deployments/route_watch.h"
 #include "core/marathon/engine/engine.h"
-#include "core/marathon/engine/operations/evacuations.h"
+#include "core/marathon/engine/operations/parts.h"
+#include "core/marathon/engine/projects/parts.h"
 #include "core/marathon/engine/recorder.h"
-#include "core/marathon/engine/transfers/transfers.h"
-#include "core/marathon/engine/volumes/path_lookups.h"
-#include "core/marathon/engine/volumes/written_files.h"
-#include "core/marathon/http/balancer_reports.h"
+#include "core/marathon/engine/volumes/parts.h"
+#include "core/marathon/http/api_steps.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/event_stream.h"
+#include "core/marathon/http/ingress_parts.h"
 #include "core/marathon/http/problems.h"
 #include "core/marathon/http/request_metrics.h"
 #include "core/marathon/http/responses.h"
@@ -168,9 +165,9 @@ absl::Status AuthorizeDrain(const framework_host::FrameworkHost& host,
       "the same credentials, or use 'mesos drain'");
 }
 
-bool LookupAwaitsAgent(Engine& engine, const std::string& key) {
-  return engine.image_lookups().AwaitsAgent(key) ||
-         engine.path_lookups().AwaitsAgent(key);
+bool LookupAwaitsAgent(const ProjectParts& projects, const std::string& key) {
+  return projects.image_lookups.AwaitsAgent(key) ||
+         projects.path_lookups.AwaitsAgent(key);
 }
 
 // Whether the request may replace or stop the instances of the service or the
@@ -184,9 +181,10 @@ bool MayReplaceServices(const http::Request& request, const std::string& path) {
 
 }  // namespace
 
-Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
-         ApiOptions options)
+Api::Api(Engine& engine, Features features, framework_host::FrameworkHost& host,
+         io::Clock& clock, ApiOptions options)
     : engine_(engine),
+      features_(features),
       host_(host),
       clock_(clock),
       options_(std::move(options)),
@@ -202,42 +200,26 @@ Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
             });
           })),
       requests_(std::make_unique<RequestMetrics>(clock)),
-      warnings_(std::make_unique<WarningCache>()),
-      balancers_(std::make_unique<BalancerReports>(clock, options_.store)),
-      name_servers_(std::make_unique<BalancerReports>(clock, options_.store,
-                                                      "name-server:")) {
+      warnings_(std::make_unique<WarningCache>()) {
   engine_.AnswerMaster(problems::kChannel,
                        std::bind_front(&Api::ReportProblems, this));
-  engine_.image_lookups().on_answer =
-      engine_.path_lookups().on_answer = [this] { ReleaseLookups(); };
-  engine_.name_servers().on_raised = [this] {
+  features_.projects.image_lookups.on_answer =
+      features_.projects.path_lookups.on_answer = [this] { ReleaseLookups(); };
+  features_.ingress.barriers.on_raised = [this] {
     events_->Publish(
         "quorate_barrier_event", clock_.WallNow(), [](ObjectWriter&) {},
         AudienceFor(rights::Right::kMonitor, kRootId));
   };
-  engine_.evacuations().set_hooks(
+  features_.operations.evacuations.set_hooks(
       {.authorize = std::bind_front(AuthorizeDrain, std::cref(host_)),
-       .retire_balancer = [this](const std::string& name) {
-         absl::Status status = balancers_->Retire(name);
-         if (http::IsIpv4Address(name))
-           status.Update(name_servers_->Retire(name));
-         return status;
-       }});
-  engine_.routes().set_list_balancers([this] {
-    RouteWatch::Silences silences;
-    for (const BalancerReports::Balancer& each : balancers_->List())
-      silences[each.name] = each.silence;
-    for (const std::string& name : balancers_->Awaited())
-      silences[name] = BalancerReports::kLifetime;
-    return silences;
-  });
+       .retire_balancer =
+           std::bind_front(&IngressParts::RetireHost, &features_.ingress)});
 }
 
 Api::~Api() {
-  engine_.name_servers().on_raised = nullptr;
-  engine_.image_lookups().on_answer = engine_.path_lookups().on_answer =
-      nullptr;
-  engine_.routes().set_list_balancers(nullptr);
+  features_.ingress.barriers.on_raised = nullptr;
+  features_.projects.image_lookups.on_answer =
+      features_.projects.path_lookups.on_answer = nullptr;
   if (events_->subscribers() > 0) engine_.SetObserver(nullptr);
 }
 
@@ -267,9 +249,10 @@ void Api::Serve(http::Request request, http::Responder responder) {
     Answer(request, path, std::move(*to));
     engine_.recorder().set_actor("");
   };
+  WrittenFiles& written = features_.volumes.written_files;
+  if (!rebalances) return written.Refresh(id, std::move(answer));
   // A rebalancing often follows right after the return of an agent.
-  if (rebalances) return engine_.RefreshAgents(std::move(answer));
-  engine_.written_files().Refresh(id, std::move(answer));
+  engine_.RefreshAgents([&written, answer] { written.Refresh("/", answer); });
 }
 
 void Api::ServeLookup(const http::Request& request, const std::string& path,
@@ -280,7 +263,8 @@ void Api::ServeLookup(const http::Request& request, const std::string& path,
   uint32_t wait_ms = 0;
   // The handler checks the request and asks the agents. It may be repeated.
   if (!absl::SimpleAtoi(query.Last("waitMs").value_or(""), &wait_ms) ||
-      Handle(request, path).status != 200 || !LookupAwaitsAgent(engine_, key))
+      Handle(request, path).status != 200 ||
+      !LookupAwaitsAgent(features_.projects, key))
     return Answer(request, path, std::move(responder));
   const auto held = held_lookups_.emplace(held_lookups_.end());
   held->key = key;
@@ -298,7 +282,7 @@ void Api::ServeLookup(const http::Request& request, const std::string& path,
 
 void Api::ReleaseLookups() {
   for (HeldLookup& held : held_lookups_) {
-    if (!LookupAwaitsAgent(engine_, held.key))
+    if (!LookupAwaitsAgent(features_.projects, held.key))
       held.timer = clock_.RunAfter(io::Duration::zero(), held.answer);
   }
 }
@@ -352,51 +336,50 @@ http::Response Api::Handle(const http::Request& request,
     if (!body.ok()) return InvalidJson(body.status());
   }
   std::set<std::string> affected;
-  return Run(route, {.engine = engine_,
-                     .events = *events_,
-                     .warnings = *warnings_,
-                     .balancers = *balancers_,
-                     .name_servers = *name_servers_,
-                     .shell = host_,
-                     .clock = clock_,
-                     .rules = options_.rules,
-                     .request = request,
-                     .caller = host_.CallerOf(request),
-                     .affected = affected,
-                     .query = *std::move(query),
-                     .id = std::move(match.id),
-                     .name = std::move(match.name),
-                     .body = *std::move(body),
-                     .issuer = options_.issuer});
+  Call call = NewCall(request, host_.CallerOf(request), affected);
+  call.query = *std::move(query);
+  call.id = std::move(match.id);
+  call.name = std::move(match.name);
+  call.body = *std::move(body);
+  return Run(route, call);
+}
+
+Call Api::NewCall(const http::Request& request, rights::Caller caller,
+                  std::set<std::string>& affected) {
+  static constexpr ApiSteps kSteps;
+  return {.engine = engine_,
+          .volumes = features_.volumes,
+          .operations = features_.operations,
+          .projects = features_.projects,
+          .ingress = features_.ingress,
+          .steps = kSteps,
+          .events = *events_,
+          .warnings = *warnings_,
+          .shell = host_,
+          .clock = clock_,
+          .rules = options_.rules,
+          .request = request,
+          .caller = std::move(caller),
+          .affected = affected};
 }
 
 std::string Api::ReportProblems(const std::string& question) {
   problems::Findings findings =
       problems::FindingsOfLog("marathon", host_.DescribeReplicas());
   findings.secret_users = problems::SecretsInQuestion(question);
-  AddSecretUsers(engine_, findings.secret_users);
-  AddSecretNeeds(engine_, findings);
   const http::Request request{.target = "/v2/quorate/volumes?deleted=true"};
   std::set<std::string> affected;
-  AddProblems({.engine = engine_,
-               .events = *events_,
-               .warnings = *warnings_,
-               .balancers = *balancers_,
-               .name_servers = *name_servers_,
-               .shell = host_,
-               .clock = clock_,
-               .rules = options_.rules,
-               .request = request,
-               .affected = affected,
-               .query = Query::Parse(request.target).value(),
-               .id = "/",
-               .issuer = options_.issuer},
-              clock_.Now() - elected_at_, findings);
+  Call call = NewCall(request, rights::Caller(), affected);
+  call.query = Query::Parse(request.target).value();
+  call.id = "/";
+  AddSecretUsers(call, findings.secret_users);
+  AddSecretNeeds(call, findings);
+  AddProblems(call, clock_.Now() - elected_at_, findings);
   return problems::EncodeReport(question, std::move(findings));
 }
 
 std::string Api::BackupMetrics() const {
-  return engine_.transfers().plans().Metrics();
+  return features_.volumes.transfers.plans().Metrics();
 }
 
 std::map<std::string, double> Api::Metrics() const {

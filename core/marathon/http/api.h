@@ -1,6 +1,6 @@
 // Marathon's HTTP API for one term of leadership.
 //
-// The Api routes a request to a handler (handlers.h), which reads or changes
+// The Api routes a request to a handler (routes.h), which reads or changes
 // the engine's state at once, and sends the response when that state is
 // durable.
 
@@ -12,6 +12,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,31 +22,39 @@
 #include "core/http/server.h"
 #include "core/marathon/spec/rules.h"
 #include "core/marathon/views/metrics.h"
-#include "core/store/store.h"
+#include "core/rights/caller.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {
 
-class BalancerReports;
+struct Call;
 class Engine;
 class EventStream;
-class Issuer;
+struct IngressParts;
+struct OperationParts;
+struct ProjectParts;
 class RequestMetrics;
+struct VolumeParts;
 class WarningCache;
+
+struct Features {
+  VolumeParts& volumes;
+  OperationParts& operations;
+  ProjectParts& projects;
+  IngressParts& ingress;
+};
 
 struct ApiOptions {
   SpecRules rules;
   size_t event_stream_max_outstanding_messages = 1024;
-  Issuer* issuer = nullptr;  // Outlives the Api. Null without an ACME client.
-  store::Store* store = nullptr;  // Outlives the Api.
 };
 
 class Api {
  public:
   // The references outlive the Api. The engine must be destroyed right after
   // it, without running its pending WhenDurable callbacks.
-  Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
-      ApiOptions options);
+  Api(Engine& engine, Features features, framework_host::FrameworkHost& host,
+      io::Clock& clock, ApiOptions options);
   ~Api();
 
   void Serve(http::Request request, http::Responder responder);
@@ -72,32 +81,31 @@ class Api {
   void Answer(const http::Request& request, const std::string& path,
               http::Responder responder);
   http::Response Handle(const http::Request& request, const std::string& path);
+  // The call has no id, query or body yet.
+  Call NewCall(const http::Request& request, rights::Caller caller,
+               std::set<std::string>& affected);
   std::string ReportProblems(const std::string& question);
 
   Engine& engine_;
+  const Features features_;
   framework_host::FrameworkHost& host_;
   io::Clock& clock_;
   const ApiOptions options_;
   const std::unique_ptr<EventStream> events_;
   const std::unique_ptr<RequestMetrics> requests_;
   const std::unique_ptr<WarningCache> warnings_;
-  const std::unique_ptr<BalancerReports> balancers_;
-  const std::unique_ptr<BalancerReports> name_servers_;
   const io::Instant elected_at_ = clock_.Now();
   std::list<HeldLookup> held_lookups_;
 };
 
 // The method and the pattern of each route of the leader, in the order of
-// matching. routes.h describes the patterns.
+// matching. route.h describes the patterns.
 std::vector<std::pair<absl::string_view, absl::string_view>> ApiRoutes();
 
 // Adds the routes that every instance answers itself: /ping, /config, /metrics
 // and /metrics/prometheus. `current` returns null unless this instance leads.
-void AddLocalRoutes(framework_host::FrameworkHost& host,
-                    std::function<const Api*()> current);
-// Adds the same routes, and a metric for the uptime from now on.
 void AddLocalRoutes(framework_host::FrameworkHost& host, io::Clock& clock,
-                    std::function<const Api*()> current);
+                    const std::function<const Api*()>& current);
 
 }  // namespace quorate::marathon
 

@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/marathon/engine/projects/parts.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
@@ -52,7 +53,7 @@ UpdateMode ModeOf(const Call& call) {
 }
 
 int ReplicasBeforeStop(const Call& call, const RunSpecPtr& service) {
-  const Project& project = call.engine.projects().Get(ProjectOf(service));
+  const Project& project = call.projects.history.Get(ProjectOf(service));
   const ProjectVersion* version = project.Find(project.current);
   int replicas = 0;
   if (project.stopped.contains(call.id)) {

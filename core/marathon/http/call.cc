@@ -1,210 +1,19 @@
 #include "core/marathon/http/call.h"
 
-#include <chrono>
 #include <ranges>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/strip.h"
 #include "core/crypto/secret.h"
-#include "core/haproxy/problems.h"
-#include "core/marathon/certificates/issuer.h"
-#include "core/marathon/engine/deployments/route_watch.h"
-#include "core/marathon/engine/deployments/takeover.h"
-#include "core/marathon/engine/projects/commits.h"
-#include "core/marathon/engine/projects/projects.h"
-#include "core/marathon/http/balancer_reports.h"
-#include "core/marathon/http/event_stream.h"
-#include "core/marathon/http/files.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/requests/authorization.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/problem.h"
-#include "core/marathon/views/apps.h"
-#include "core/marathon/views/deployments.h"
-#include "glog/logging.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {
 namespace {
-
-// Null unless the version is kept and is of the same kind as the current one.
-RunSpecPtr FindVersion(const State& state, const std::string& id,
-                       Version version) {
-  const RunSpecPtr current = state.catalog.FindSpec(id);
-  if (!current) return nullptr;
-  if (current->version == version) return current;
-  const auto& versions = state.FindWorkload(id)->versions;
-  const auto it = versions.find(version);
-  if (it == versions.end() ||
-      it->second->body.index() != current->body.index()) {
-    return nullptr;
-  }
-  return it->second;
-}
-
-// Empty for the removal of an app, which ends in app_terminated_event.
-absl::string_view EventFor(const SpecChange& entry) {
-  if (!entry.after) return entry.before->pod() ? "pod_deleted_event" : "";
-  if (entry.after->app()) return "api_post_event";
-  return entry.before ? "pod_updated_event" : "pod_created_event";
-}
-
-void PublishWhenDurable(const Call& call, const ChangePtr& change) {
-  if (call.events.subscribers() == 0) return;
-  call.engine.WhenDurable([&events = call.events, change,
-                           ip = call.request.peer.ip, uri = call.request.path] {
-    for (const auto& item : change->specs) {
-      const SpecChange& entry = item.second;
-      if (EventFor(entry).empty()) continue;
-      const bool has_definition = entry.after && entry.after->app();
-      events.Publish(
-          EventFor(entry), change->version,
-          [&](ObjectWriter& out) {
-            out.Put("clientIp", ip).Put("uri", uri);
-            if (!has_definition) return;
-            ObjectWriter app = out.Object("appDefinition");
-            WriteVersionedSpec(*entry.after, app);
-          },
-          AudienceFor(
-              has_definition ? rights::Right::kRead : rights::Right::kMonitor,
-              item.first));
-    }
-  });
-}
-
-// The definitions that a request has changed, and the one that it has sent
-// again without a change.
-std::vector<std::string> IdsSentBy(const Call& call, const Change& change) {
-  std::vector<std::string> ids = IdsDefinedBy(change);
-  if (!change.specs.contains(call.id) && call.catalog().FindSpec(call.id)) {
-    ids.push_back(call.id);
-  }
-  return ids;
-}
-
-// A note on a conflict names the other app.
-WarningsById ForCaller(const Call& call, WarningsById warnings) {
-  if (call.Reads(kRootId)) return warnings;
-  for (auto& [id, own] : warnings) {
-    for (std::string& note : own.notes) {
-      note = WithoutOthersIds(call.caller, call.catalog(), note);
-    }
-  }
-  return warnings;
-}
-
-// Warns of a recent instance that became ready without an expected port.
-void NoteClosedPort(const Call& call, const std::string& id,
-                    WarningsById& warnings) {
-  for (const auto& [key, each] :
-       call.state().FindWorkload(id)->instances.all()) {
-    if (each.closed_port == 0 || each.awaits_ports || each.decommissioned ||
-        call.clock.WallNow() - each.staged_at > std::chrono::hours(1))
-      continue;
-    return warnings[id].Add(
-        "port-given-up",
-        absl::StrCat(
-            "A new instance counted as ready without listening on port ",
-            each.closed_port,
-            ", as its predecessor did. If callers need that port, roll back "
-            "and "
-            "add a healthcheck."));
-  }
-}
-
-// During a deployment, the port may be about to open.
-void NoteUnusedPorts(const Call& call, const std::string& id,
-                     WarningsById& warnings) {
-  const Workload& workload = *call.state().FindWorkload(id);
-  if (!workload.deployment_id.empty()) return;
-  const std::set<int> ports = call.engine.routes().UnusedPortsOf(workload);
-  if (ports.empty()) return;
-  warnings[id].Add(
-      "unused-port",
-      absl::StrCat("It does not listen on the published port",
-                   ports.size() == 1 ? " " : "s ", absl::StrJoin(ports, ", "),
-                   "; if that stays so, correct 'ports' or 'expose'."));
-}
-
-void NoteCutOffBalancers(const Call& call, const std::string& id,
-                         WarningsById& warnings) {
-  const Workload& workload = *call.state().FindWorkload(id);
-  for (const std::string& name : call.engine.routes().CutOffBalancers(workload))
-    warnings[id].Add(
-        "balancer-cut-off",
-        absl::StrCat("The load balancer ", name,
-                     " cannot connect to it, so its clients there get no "
-                     "answer; check the network between the hosts."));
-}
-
-// The warnings of admission come first, because only this answer has them.
-WarningsById Joined(const SentencesById& of_admission, WarningsById lasting,
-                    const SentencesById& codes = {}) {
-  for (const auto& [id, sentences] : of_admission) {
-    Warnings& own = lasting[id];
-    const Warnings later = own;
-    own.notes = sentences;
-    own.codes = codes.contains(id) ? codes.at(id) : std::vector<std::string>();
-    for (size_t i = 0; i < later.notes.size(); ++i) {
-      if (std::ranges::count(sentences, later.notes[i]) == 0)
-        own.Add(later.codes.at(i), later.notes[i]);
-    }
-  }
-  return lasting;
-}
-
-void WriteConsequence(const Consequence& each, ObjectWriter& out) {
-  constexpr const char* kKinds[] = {"outage", "data", "exposure"};
-  out.Put("kind", kKinds[static_cast<int>(each.kind)]);
-  out.Put("id", each.id).Put("message", each.sentence).Put("code", each.code);
-}
-
-// With restores=VERSION, the new definition has that version's configuration
-// time, as after the rollback of a deployment, and also its revision.
-absl::StatusOr<Change> AsRestoration(const Call& call, Change change) {
-  const std::optional<std::string> text = call.query.Last("restores");
-  if (!text) return change;
-  const std::optional<Version> version = ParseTimestamp(*text);
-  const RunSpecPtr earlier =
-      version ? FindVersion(call.state(), call.id, *version) : nullptr;
-  const auto entry = change.specs.find(call.id);
-  const RunSpecPtr wanted = entry == change.specs.end()
-                                ? call.catalog().FindSpec(call.id)
-                                : entry->second.after;
-  if (!earlier || !wanted || ConfigDiffers(*earlier, *wanted)) {
-    return InvalidField(
-        "/",
-        "the parameter 'restores' must name a kept version that differs from "
-        "this definition at most in its number of instances");
-  }
-  change.restored_versions[call.id] = *version;
-  if (entry == change.specs.end() || !entry->second.Restarts()) return change;
-  RunSpec spec = *wanted;
-  spec.last_config_change_at = earlier->last_config_change_at;
-  entry->second.after = std::make_shared<const RunSpec>(std::move(spec));
-  return change;
-}
-
-// The `mesos` of 3.1 does not pass --replace-volumes on. It has no User-Agent,
-// and sends exactly these parameters, in this order. Another client that does
-// the same gets a warning in place of the refusal.
-bool IsFromCommand31(const Call& call) {
-  const http::Request& request = call.request;
-  absl::string_view query = request.target;
-  query.remove_prefix(query.find('?') + 1);
-  if (request.headers.Has("User-Agent") || request.headers.Has("Quorate-UI") ||
-      request.headers.Get("Accept") != "application/json" ||
-      !(request.path.starts_with("/v2/groups/") ||
-        absl::ConsumePrefix(&query, "partialUpdate=false&")))
-    return false;
-  absl::ConsumePrefix(&query, "keepInstances=true&");
-  absl::ConsumeSuffix(&query, "&verify=true");
-  return query == "dryRun=true" || query == "force=false" ||
-         query == "force=true";
-}
 
 // Deriving the id lets every leader recognize the request. It is empty for a
 // request without an id.
@@ -215,7 +24,7 @@ std::string DeploymentIdFor(const http::Request& request) {
   const std::string text =
       absl::StrCat(request.principal.value_or(""), "\n", key, "\n",
                    request.method, request.path, "\n", request.body);
-  std::string id = absl::BytesToHexString(auth::Sha256(text)).substr(0, 32);
+  std::string id = absl::BytesToHexString(crypto::Sha256(text)).substr(0, 32);
   for (const size_t dash : {8U, 13U, 18U, 23U}) id.insert(dash, "-");
   return id;
 }
@@ -272,9 +81,7 @@ Intent IntentOf(const Call& call, bool force_by_default) {
                 .verify = query.Flag("verify"),
                 .force = query.Flag("force", force_by_default),
                 .strict = query.Flag("strict"),
-                .replace_volumes = query.Flag("replaceVolumes"),
-                .client_guards_volumes = IsFromCommand31(call)};
-  intent.client_predates_3_3 = intent.client_guards_volumes;
+                .replace_volumes = query.Flag("replaceVolumes")};
   intent.moves_marathon = intent.dry_run && query.Flag("movesMarathon");
   if (intent.dry_run && !query.Last("force") && !force_by_default)
     intent.force.reset();
@@ -283,27 +90,7 @@ Intent IntentOf(const Call& call, bool force_by_default) {
 
 absl::StatusOr<Admitted> Admit(const Call& call, const RequestEdit& edit,
                                const Intent& intent) {
-  const State& state = call.state();
-  const EditContext context{
-      .catalog = state.catalog,
-      .rules = call.rules,
-      .version = call.engine.NextVersion(),
-      .find_version =
-          [&](const std::string& id, Version earlier) {
-            return FindVersion(state, id, earlier);
-          },
-      .changes_since =
-          [&](Version earlier) { return ChangesSince(state, earlier); },
-      .keep_instances = call.query.Flag("keepInstances")};
-  return Admit({call.engine, call.rules, call.caller, intent}, context,
-               [&](const EditContext& noting) {
-                 absl::StatusOr<Change> change = edit(noting);
-                 if (!change.ok()) return change;
-                 for (const auto& [id, entry] : change->specs) {
-                   if (call.Reads(id)) call.affected.insert(id);
-                 }
-                 return AsRestoration(call, *std::move(change));
-               });
+  return call.steps.Admit(call, edit, intent);
 }
 
 http::Response Deploy(const Call& call, const RequestEdit& edit,
@@ -327,40 +114,7 @@ http::Response Deploy(const Call& call, const RequestEdit& edit,
 
 http::Response DryRunResponse(const Call& call, const Admitted& admitted,
                               bool changes_version) {
-  const State& state = call.state();
-  const Change& change = admitted.change;
-  WarningsById warnings = Joined(
-      admitted.warnings,
-      ForCaller(call, FindWarnings(state, change, IdsSentBy(call, change))),
-      admitted.warning_codes);
-  const Takeover takeover = PlanTakeover(state, change, /*verify=*/false);
-  for (const auto& [id, entry] : takeover.abandoned.specs) {
-    warnings[id].Add(
-        "abandoned-upgrade",
-        "Stopping it gives up the upgrade that was not promoted, and restores "
-        "the earlier definition.");
-  }
-  http::Response response = ObjectResponse([&](ObjectWriter& out) {
-    WriteDryRun(state, change, warnings, out);
-    WriteMissingFiles(call, change, out);
-    out.PutEachIfAny("warnings", admitted.warnings,
-                     [&](const auto& own, ObjectWriter& item) {
-                       item.Put("id", own.first).Put("warnings", own.second);
-                       item.Put("codes", admitted.warning_codes.at(own.first));
-                     });
-    out.PutEachIfAny("consequences", admitted.consequences, WriteConsequence);
-    if (changes_version ||
-        std::ranges::any_of(change.restored_revisions, [&](const auto& each) {
-          return state.revisions.at(each.first).head != each.second;
-        }))
-      out.Put("changesRevisions", true);
-    out.Put("volumeRetentionSeconds",
-            call.engine.options().volume_retention / std::chrono::seconds(1));
-  });
-  for (const std::string& value : WarningHeaders(warnings, /*stored=*/false)) {
-    response.headers.Add("Warning", value);
-  }
-  return response;
+  return call.steps.DryRunResponse(call, admitted, changes_version);
 }
 
 http::Response Acknowledge(const Call& call,
@@ -368,42 +122,11 @@ http::Response Acknowledge(const Call& call,
                            const Render& render,
                            const SentencesById& of_admission) {
   if (!submitted.ok()) return ErrorResponse(submitted.status());
-  PublishWhenDurable(call, submitted->change);
-  call.engine.projects().OnRequest(*submitted->change,
-                                   call.request.principal.value_or(""));
-  http::Response response = render(*submitted);
-  call.engine.commits().OnChange(*submitted->change, submitted->deployment_id);
-  response.headers.Set("Marathon-Deployment-Id", submitted->deployment_id);
-  const WarningsById warnings = Joined(
-      of_admission,
-      ForCaller(call, call.warnings.Find(call.state(),
-                                         IdsSentBy(call, *submitted->change))));
-  for (const std::string& value : WarningHeaders(warnings, /*stored=*/true)) {
-    LOG(WARNING) << "answering with the warning " << value;
-    response.headers.Add("Warning", value);
-  }
-  return response;
+  return call.steps.Acknowledge(call, *submitted, render, of_admission);
 }
 
 WarningsById WarningsOf(const Call& call, const std::vector<std::string>& ids) {
-  WarningsById warnings = call.warnings.Find(call.state(), ids);
-  for (const std::string& id : ids) {
-    const RunSpecPtr spec = call.catalog().FindSpec(id);
-    if (!spec) continue;
-    NoteClosedPort(call, id, warnings);
-    NoteUnusedPorts(call, id, warnings);
-    NoteCutOffBalancers(call, id, warnings);
-    if (!call.balancers.empty()) {
-      for (const auto& note : call.balancers.NotesOf(id, warnings[id].notes))
-        warnings[id].Add(CodeOf(haproxy::ReportedCause(note.code, note.text)),
-                         note.text);
-    }
-    if (call.issuer != nullptr && !CertifiedNamesOf(*spec).empty()) {
-      call.issuer->AddNotes(*spec, warnings[id].notes);
-      warnings[id].Classify("certificate");
-    }
-  }
-  return ForCaller(call, std::move(warnings));
+  return call.steps.WarningsOf(call, ids);
 }
 
 absl::StatusOr<RunSpecPtr> FindApp(const Call& call) {
@@ -437,6 +160,20 @@ std::vector<Version> VersionsOf(const State& state, const RunSpec& spec) {
     }
   }
   return versions;
+}
+
+RunSpecPtr FindVersion(const State& state, const std::string& id,
+                       Version version) {
+  const RunSpecPtr current = state.catalog.FindSpec(id);
+  if (!current) return nullptr;
+  if (current->version == version) return current;
+  const auto& versions = state.FindWorkload(id)->versions;
+  const auto it = versions.find(version);
+  if (it == versions.end() ||
+      it->second->body.index() != current->body.index()) {
+    return nullptr;
+  }
+  return it->second;
 }
 
 absl::StatusOr<RunSpecPtr> FindNamedVersion(const Call& call,

@@ -12,7 +12,8 @@
 #include "absl/status/statusor.h"
 #include "core/http/message.h"
 #include "core/json/value.h"
-#include "core/marathon/admission/admission.h"
+#include "core/marathon/admission/admitted.h"
+#include "core/marathon/admission/intent.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/http/query.h"
 #include "core/marathon/requests/context.h"
@@ -26,16 +27,24 @@ class FrameworkHost;
 
 namespace quorate::marathon {
 
-class BalancerReports;
 class EventStream;
-class Issuer;
+class SharedSteps;
+
+// A handler can use a feature only if its directory may include that parts.h.
+struct IngressParts;
+struct OperationParts;
+struct ProjectParts;
+struct VolumeParts;
 
 struct Call {
   Engine& engine;
+  VolumeParts& volumes;
+  OperationParts& operations;
+  ProjectParts& projects;
+  IngressParts& ingress;
+  const SharedSteps& steps;
   EventStream& events;
   WarningCache& warnings;
-  BalancerReports& balancers;
-  BalancerReports& name_servers;
   framework_host::FrameworkHost& shell;
   io::Clock& clock;
   const SpecRules& rules;
@@ -47,7 +56,6 @@ struct Call {
   std::string id;    // The app, pod or group in the path; "/" if it has none.
   std::string name;  // The task, instance, version or deployment in the path.
   json::Value body;  // Null unless the route takes a body.
-  Issuer* issuer = nullptr;  // See ApiOptions.
 
   const State& state() const { return engine.state(); }
   const Catalog& catalog() const { return engine.state().catalog; }
@@ -72,12 +80,32 @@ absl::Status CheckChange(const Call& call, const Change& change);
 std::function<bool(const rights::Caller&)> AudienceFor(rights::Right right,
                                                        std::string id);
 
-// The engine's name for a lookup of images or host paths in `group`.
+// The name of a lookup of images or host paths in `group`.
 inline std::string LookupKey(const std::string& group, const Query& query) {
   return group + " " + query.Last("lookup").value_or("");
 }
 
 using Render = std::function<http::Response(const Submitted&)>;
+
+// The steps that consult every feature, and are therefore implemented above
+// them all. Handlers call the functions of the same names below.
+class SharedSteps {
+ public:
+  virtual absl::StatusOr<Admitted> Admit(const Call& call,
+                                         const RequestEdit& edit,
+                                         const Intent& intent) const = 0;
+  virtual http::Response DryRunResponse(const Call& call,
+                                        const Admitted& admitted,
+                                        bool changes_version) const = 0;
+  virtual http::Response Acknowledge(
+      const Call& call, const Submitted& submitted, const Render& render,
+      const SentencesById& of_admission) const = 0;
+  virtual WarningsById WarningsOf(
+      const Call& call, const std::vector<std::string>& ids) const = 0;
+
+ protected:
+  ~SharedSteps() = default;
+};
 
 // {"version": ..., "deploymentId": ...}
 http::Response DeploymentResult(const Submitted& submitted);
@@ -127,6 +155,10 @@ std::vector<RunSpecPtr> AppsBelow(const Call& call, absl::string_view group);
 
 // The kept versions of the stored definition `spec`, newest first.
 std::vector<Version> VersionsOf(const State& state, const RunSpec& spec);
+
+// Null unless the version is kept and is of the same kind as the current one.
+RunSpecPtr FindVersion(const State& state, const std::string& id,
+                       Version version);
 
 // The version of `spec` that call.name gives. NotFound if it is not kept.
 absl::StatusOr<RunSpecPtr> FindNamedVersion(const Call& call,

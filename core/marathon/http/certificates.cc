@@ -9,6 +9,7 @@
 #include "core/haproxy/port_request.h"
 #include "core/http/url.h"
 #include "core/marathon/certificates/issuer.h"
+#include "core/marathon/http/ingress_parts.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/json/field.h"
 #include "core/marathon/spec/problem.h"
@@ -126,10 +127,10 @@ http::Response NoAcmeClient() {
 }
 
 http::Response ConfigureAcme(const Call& call, AcmeSettings settings) {
-  if (call.issuer == nullptr) return NoAcmeClient();
+  if (call.ingress.issuer == nullptr) return NoAcmeClient();
   if (call.body["keepWildcards"].AsBool() && settings.wildcards.empty())
-    KeepWildcards(call.issuer->stored().settings(), settings);
-  const absl::Status status = call.issuer->Configure(
+    KeepWildcards(call.ingress.issuer->stored().settings(), settings);
+  const absl::Status status = call.ingress.issuer->Configure(
       std::move(settings), call.query.Flag("discardUnreadable"));
   return status.ok() ? ListCertificates(call)
                      : MessageResponse(409, status.message());
@@ -146,8 +147,8 @@ http::Response PutAcme(const Call& call) {
 http::Response DeleteAcme(const Call& call) { return ConfigureAcme(call, {}); }
 
 http::Response ListCertificates(const Call& call) {
-  if (call.issuer == nullptr) return NoAcmeClient();
-  const CertificateStore& stored = call.issuer->stored();
+  if (call.ingress.issuer == nullptr) return NoAcmeClient();
+  const CertificateStore& stored = call.ingress.issuer->stored();
   std::map<std::string, std::vector<std::string>> apps;  // By host name.
   for (const auto& [id, spec] : call.catalog().specs()) {
     if (!call.caller.May(rights::Right::kMonitor, id)) continue;
@@ -160,25 +161,25 @@ http::Response ListCertificates(const Call& call) {
       out.PutIfSet("server", stored.settings().server);
     if (!stored.settings().wildcards.empty())
       out.Put("wildcards", stored.settings().wildcards);
-    out.PutEach("certificates", apps,
-                [&](const auto& each, ObjectWriter& item) {
-                  item.Put("name", each.first).Put("apps", each.second);
-                  item.PutIfSet("problem", call.issuer->ProblemOf(each.first));
-                  const IssuedCertificate served =
-                      call.issuer->CertificateOf(each.first);
-                  if (!served.pem.empty()) item.Put("validUntil", served.end);
-                });
+    out.PutEach(
+        "certificates", apps, [&](const auto& each, ObjectWriter& item) {
+          item.Put("name", each.first).Put("apps", each.second);
+          item.PutIfSet("problem", call.ingress.issuer->ProblemOf(each.first));
+          const IssuedCertificate served =
+              call.ingress.issuer->CertificateOf(each.first);
+          if (!served.pem.empty()) item.Put("validUntil", served.end);
+        });
   });
 }
 
 http::Response GetCertificateBundle(const Call& call) {
   const absl::Status allowed = call.caller.CheckFetchKeys();
   if (!allowed.ok()) return ErrorResponse(allowed);
-  if (call.issuer == nullptr) return NoAcmeClient();
-  if (call.issuer->bundle().empty()) {
-    return MessageResponse(409, call.issuer->Obstacle());
+  if (call.ingress.issuer == nullptr) return NoAcmeClient();
+  if (call.ingress.issuer->bundle().empty()) {
+    return MessageResponse(409, call.ingress.issuer->Obstacle());
   }
-  http::Response response = http::Response::Json(call.issuer->bundle());
+  http::Response response = http::Response::Json(call.ingress.issuer->bundle());
   response.headers.Set("Cache-Control", "no-store");
   return response;
 }

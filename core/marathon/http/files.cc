@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/engine/volumes/file_store.h"
+#include "core/marathon/engine/volumes/parts.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
@@ -22,7 +23,7 @@ namespace {
 class UploadRoom {
  public:
   UploadRoom(const Call& call, std::string app_id)
-      : call_(call), app_id_(std::move(app_id)), files_(call.engine.files()) {
+      : call_(call), app_id_(std::move(app_id)), files_(call.volumes.files) {
     for (const auto& [name, upload] : files_.uploads()) total_ += upload.bytes;
   }
 
@@ -93,15 +94,13 @@ class UploadRoom {
 void WriteMissingFiles(const Call& call, const Change& change,
                        ObjectWriter& out) {
   const std::vector<MissingUpload> all =
-      FindMissingUploads(call.engine, change);
+      FindMissingUploads(call.volumes.files, change);
   if (all.empty()) return;
   out.PutEach(
       "missingFiles", all,
-      [&call](const MissingUpload& missing, ObjectWriter& item) {
+      [](const MissingUpload& missing, ObjectWriter& item) {
         item.Put("appId", missing.app_id).Put("containerPath", missing.path);
         item.Put("digest", missing.digest);
-        if (call.engine.files().Has(UploadName(missing.app_id, missing.digest)))
-          item.Put("inGroup", true);
       });
   const std::string& first = all.front().app_id;
   if (std::ranges::all_of(all, [&](const MissingUpload& each) {
@@ -117,15 +116,12 @@ http::Response handlers::PostFiles(const Call& call) {
   if (!archive.ok()) return ErrorResponse(archive.status());
   std::string text = volumes::EncodeArchive(*archive);
   const std::string digest = volumes::DigestOfArchive(text);
-  FileStore& files = call.engine.files();
-  std::string name = UploadName(call.id, digest);
-  // A leader of 3.1 finds only an app's own copy. The group's copy therefore
-  // serves only where that release would have refused the upload.
+  FileStore& files = call.volumes.files;
+  const std::string name = files.StoredName(UploadName(call.id, digest));
   if (!files.uploads().contains(name)) {
     const absl::Status room =
         UploadRoom(call, call.id).Make(text.size() + FileStore::kOverheadBytes);
-    if (!room.ok() && !files.Has(name)) return ErrorResponse(room);
-    if (!room.ok()) name = files.StoredName(name);
+    if (!room.ok()) return ErrorResponse(room);
   }
   files.Put(name, std::move(text));
   return ObjectResponse([&](ObjectWriter& out) { out.Put("digest", digest); });
@@ -133,7 +129,7 @@ http::Response handlers::PostFiles(const Call& call) {
 
 http::Response handlers::GetFiles(const Call& call) {
   const std::string* archive =
-      call.engine.files().Find(UploadName(call.id, call.name));
+      call.volumes.files.Find(UploadName(call.id, call.name));
   if (archive != nullptr) return http::Response::Json(*archive);
   return MessageResponse(
       404, absl::StrCat("App '", call.id, "' has no files with this digest"));

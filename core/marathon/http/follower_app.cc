@@ -13,7 +13,7 @@ namespace {
 
 constexpr char kPlainFollower[] = "exec mesos follow --follower=";
 
-// The program needs root to confine itself. That of 3.3 would remain root, so
+// The program needs root to confine itself. On a host where it cannot do that,
 // the shell starts it as nobody.
 constexpr char kConfinedFollower[] =
     "if mesos follow --can-confine 2>/dev/null; "

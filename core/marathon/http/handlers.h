@@ -1,5 +1,5 @@
-// The handlers of the API's routes. routes.cc has the method and the path of
-// each.
+// The handlers of the routes that belong to no single feature. routes.cc has
+// the method and the path of each.
 
 #ifndef QUORATE_CORE_MARATHON_HTTP_HANDLERS_H_
 #define QUORATE_CORE_MARATHON_HTTP_HANDLERS_H_
@@ -30,35 +30,6 @@ http::Response ListAppTasks(const Call& call);
 http::Response KillTasks(const Call& call);
 http::Response KillAppTasks(const Call& call);
 http::Response KillAppTask(const Call& call);
-http::Response ListServices(const Call& call);
-
-// reservations.cc
-http::Response ListReservations(const Call& call);
-http::Response PutReservation(const Call& call);
-http::Response DetachReservation(const Call& call);
-
-// volumes.cc
-http::Response ListVolumes(const Call& call);
-http::Response RestoreVolumes(const Call& call);
-http::Response DeleteVolumes(const Call& call);
-
-// named_volumes.cc
-http::Response CreateNamedVolume(const Call& call);
-http::Response ExpectNamedVolume(const Call& call);
-http::Response DeleteNamedVolume(const Call& call);
-http::Response RestoreNamedVolume(const Call& call);
-http::Response ListReplicas(const Call& call);
-http::Response ReplaceReplica(const Call& call);
-http::Response EndVolumeSearch(const Call& call);
-http::Response DisregardVolumes(const Call& call);
-
-// transfers.cc and transfer_lists.cc
-http::Response ListTransfers(const Call& call);
-http::Response PostTransfers(const Call& call);
-http::Response ImportVolume(const Call& call);
-http::Response ExportVolume(const Call& call);
-http::Response CancelTransfers(const Call& call);
-http::Response DeleteBackupSchedule(const Call& call);
 
 // groups.cc
 http::Response GetGroup(const Call& call);
@@ -91,11 +62,6 @@ http::Response ListQueue(const Call& call);
 http::Response ResetDelay(const Call& call);
 http::Response ListSummaries(const Call& call);
 http::Response GetProgress(const Call& call);
-http::Response ListBalancers(const Call& call);
-http::Response PutBalancer(const Call& call);
-http::Response PutFloatingAddress(const Call& call);
-http::Response DeleteFloatingAddress(const Call& call);
-http::Response RetireBalancer(const Call& call);
 
 // rollouts.cc
 http::Response Promote(const Call& call);

@@ -6,13 +6,13 @@
 #include "absl/strings/str_cat.h"
 #include "core/haproxy/settings.h"
 #include "core/marathon/certificates/issuer.h"
-#include "core/marathon/engine/projects/sources.h"
+#include "core/marathon/http/ingress_parts.h"
 
 namespace quorate::marathon {
 
 std::string PublicHookUrl(const Call& call, const std::string& project_id,
                           const std::string& secret) {
-  if (call.issuer == nullptr) return "";
+  if (call.ingress.issuer == nullptr) return "";
   const std::string team = call.caller.FollowerOf(project_id);
   // A name that works now comes first, and then one of the project's own.
   std::set<std::tuple<bool, bool, std::string>> ranked;
@@ -21,8 +21,8 @@ std::string PublicHookUrl(const Call& call, const std::string& project_id,
       if (!call.Reads(id) || call.caller.FollowerOf(id) != team) break;
       const bool is_own = id.starts_with(project_id + "/");
       const bool works =
-          call.issuer->CertificateOf(name).end > call.clock.WallNow();
-      if (works || (is_own && call.issuer->Obstacle().empty()))
+          call.ingress.issuer->CertificateOf(name).end > call.clock.WallNow();
+      if (works || (is_own && call.ingress.issuer->Obstacle().empty()))
         ranked.emplace(!works, !is_own, name);
     }
   }
@@ -30,11 +30,6 @@ std::string PublicHookUrl(const Call& call, const std::string& project_id,
   return absl::StrCat("https://", std::get<std::string>(*ranked.begin()),
                       haproxy::kPublicHooksPath, project_id.substr(1), "/",
                       secret);
-}
-
-void NoteHookCalls(const Call& call) {
-  for (const json::Value& each : call.body["hookCalls"].items())
-    call.engine.sources().OnHookCall(std::string(each.AsString()));
 }
 
 }  // namespace quorate::marathon

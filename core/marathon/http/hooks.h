@@ -16,9 +16,6 @@ namespace quorate::marathon {
 std::string PublicHookUrl(const Call& call, const std::string& project_id,
                           const std::string& secret);
 
-// Takes the calls in a load balancer's report.
-void NoteHookCalls(const Call& call);
-
 }  // namespace quorate::marathon
 
 #endif  // QUORATE_CORE_MARATHON_HTTP_HOOKS_H_

@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "core/marathon/engine/deployments/image_lookups.h"
+#include "core/marathon/engine/projects/parts.h"
 #include "core/marathon/engine/volumes/path_lookups.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/projects.h"
@@ -82,7 +83,7 @@ http::Response LookUpImages(const Call& call) {
   return ObjectResponse([&](ObjectWriter& out) {
     out.PutEach("results", specs, [&](const RunSpec& spec, ObjectWriter& item) {
       WriteImageFacts(spec.app()->container->image->name,
-                      call.engine.image_lookups().Poll(key, spec), item);
+                      call.projects.image_lookups.Poll(key, spec), item);
     });
   });
 }
@@ -102,14 +103,14 @@ http::Response LookUpHostPaths(const Call& call) {
   const std::string key = LookupKey(call.id, call.query);
   return ObjectResponse([&](ObjectWriter& out) {
     out.PutEach("results", specs, [&](const RunSpec& spec, ObjectWriter& item) {
-      const auto holders = call.engine.path_lookups().Poll(key, spec);
+      const auto holders = call.projects.path_lookups.Poll(key, spec);
       item.Put("name", spec.id);
       if (!holders) {
         item.Put("state", "pending");
       } else if (holders->ok()) {
         item.Put("state", "found").Put("agentIds", **holders);
         item.PutIfSet("missing",
-                      call.engine.path_lookups().MissingEverywhere(key, spec));
+                      call.projects.path_lookups.MissingEverywhere(key, spec));
       } else {
         item.Put("state", "refused")
             .Put("message", holders->status().message());

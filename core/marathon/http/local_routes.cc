@@ -15,11 +15,8 @@
 namespace quorate::marathon {
 namespace {
 
-// Adds the metrics that depend on the caller of AddLocalRoutes.
-using AddMetrics = std::function<void(MetricValues&)>;
-
 MetricValues CollectValues(const framework_host::FrameworkHost& host,
-                           const Api* api, const AddMetrics& add_more) {
+                           const Api* api, io::Duration uptime) {
   MetricValues metrics = api != nullptr ? api->Metrics() : MetricValues();
   metrics["marathon.leader.gauge"] = api != nullptr ? 1 : 0;
   metrics.try_emplace("marathon.leadership.duration.gauge.seconds", 0);
@@ -30,7 +27,8 @@ MetricValues CollectValues(const framework_host::FrameworkHost& host,
   // A snapshot is what frees the space of old records.
   metrics["marathon.persistence.gc.runs.counter"] =
       metrics["marathon.store.snapshots"];
-  add_more(metrics);
+  metrics["marathon.uptime.gauge.seconds"] =
+      std::chrono::duration<double>(uptime).count();
   return metrics;
 }
 
@@ -43,9 +41,9 @@ MetricRates CollectRates(const Api* api) {
 }
 
 http::Response MetricsResponse(const framework_host::FrameworkHost& host,
-                               const Api* api, const AddMetrics& add_more,
+                               const Api* api, io::Duration uptime,
                                bool prometheus) {
-  const MetricValues values = CollectValues(host, api, add_more);
+  const MetricValues values = CollectValues(host, api, uptime);
   const MetricRates rates = CollectRates(api);
   if (!prometheus) return http::Response::Json(MetricsJson(values, rates));
   return monitoring::ExpositionResponse(
@@ -54,9 +52,11 @@ http::Response MetricsResponse(const framework_host::FrameworkHost& host,
                       : ""));
 }
 
-void AddRoutesWith(framework_host::FrameworkHost& host,
-                   const std::function<const Api*()>& current,
-                   const AddMetrics& add_more) {
+}  // namespace
+
+void AddLocalRoutes(framework_host::FrameworkHost& host, io::Clock& clock,
+                    const std::function<const Api*()>& current) {
+  const io::Instant start = clock.Now();
   const auto add = [&](absl::string_view path, rights::Need need,
                        auto respond) {
     host.AddLocalRoute(
@@ -79,29 +79,13 @@ void AddRoutesWith(framework_host::FrameworkHost& host,
   for (const bool prometheus : {false, true}) {
     host.AddLocalRoute(
         "GET", prometheus ? "/metrics/prometheus" : "/metrics",
-        [=, &host](const http::Request& request, http::Responder to) {
+        [=, &host, &clock](const http::Request& request, http::Responder to) {
           to.Send(
-              MetricsResponse(host, current(), add_more,
+              MetricsResponse(host, current(), clock.Now() - start,
                               prometheus || monitoring::IsScraper(request)));
         },
         rights::kMonitorAll);
   }
-}
-
-}  // namespace
-
-void AddLocalRoutes(framework_host::FrameworkHost& host,
-                    std::function<const Api*()> current) {
-  AddRoutesWith(host, current, [](MetricValues&) {});
-}
-
-void AddLocalRoutes(framework_host::FrameworkHost& host, io::Clock& clock,
-                    std::function<const Api*()> current) {
-  AddRoutesWith(
-      host, current, [&clock, start = clock.Now()](MetricValues& out) {
-        out["marathon.uptime.gauge.seconds"] =
-            std::chrono::duration<double>(clock.Now() - start).count();
-      });
 }
 
 }  // namespace quorate::marathon

@@ -11,11 +11,12 @@
 #include "core/client/causes.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/volumes/parts.h"
 #include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/engine/volumes/volume_survey.h"
-#include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
+#include "core/marathon/http/volume_routes.h"
 #include "core/marathon/http/way_back.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/problems/remedies.h"
@@ -113,7 +114,7 @@ absl::StatusOr<CopyList> CopiesToPurge(const Call& call) {
     return absl::InvalidArgumentError(
         "A single copy cannot be kept; omit keep");
   if (!call.query.Flag("keep")) {
-    std::ranges::copy(call.engine.named_volumes().DeletedCopiesOf(call.id),
+    std::ranges::copy(call.volumes.named.DeletedCopiesOf(call.id),
                       std::back_inserter(copies));
   }
   std::erase_if(copies, [&](const VolumeCopy* each) {
@@ -132,7 +133,7 @@ absl::StatusOr<CopyList> CopiesToPurge(const Call& call) {
 }
 
 absl::StatusOr<const VolumeCopy*> CopyToUndelete(const Call& call) {
-  const CopyList deleted = call.engine.named_volumes().DeletedCopiesOf(call.id);
+  const CopyList deleted = call.volumes.named.DeletedCopiesOf(call.id);
   if (deleted.empty()) {
     return absl::NotFoundError(
         absl::StrCat("No deleted volume '", call.id,
@@ -173,7 +174,7 @@ absl::Status CheckCreation(const Call& call, const std::string& agent_id) {
 
 void PutVolumeUsage(const Call& call, const Agent& agent, const std::string& id,
                     ObjectWriter& out) {
-  VolumeSurvey& survey = call.engine.volume_survey();
+  VolumeSurvey& survey = call.volumes.survey;
   if (call.query.Last("usage") == "true") survey.Measure(agent.id);
   const VolumeSurvey::Usage usage = survey.UsageOf(agent.id, id);
   if (usage.bytes) out.Put("usedBytes", static_cast<int64_t>(*usage.bytes));
@@ -219,9 +220,9 @@ http::Response CreateNamedVolume(const Call& call) {
   if (const absl::Status status = CheckCreation(call, agent_id); !status.ok())
     return ErrorResponse(status);
   // The agent's report will have its host name.
-  call.engine.named_volumes().Create(
-      call.id, std::make_shared<const Agent>(
-                   Agent{.id = agent_id, .hostname = agent_id}));
+  call.volumes.named.Create(call.id,
+                            std::make_shared<const Agent>(
+                                Agent{.id = agent_id, .hostname = agent_id}));
   return CopyListResponse(call, call.state().CopiesOf(call.id));
 }
 
@@ -238,15 +239,15 @@ http::Response ExpectNamedVolume(const Call& call) {
         "host must be a host name, and copy the id of a copy");
   }
   if (!status.ok()) return ErrorResponse(status);
-  call.engine.named_volumes().Expect(call.id, copy,
-                                     std::make_shared<const Agent>(agent));
+  call.volumes.named.Expect(call.id, copy,
+                            std::make_shared<const Agent>(agent));
   return CopyListResponse(call, call.state().CopiesOf(call.id));
 }
 
 http::Response DeleteNamedVolume(const Call& call) {
   const absl::StatusOr<CopyList> doomed = CopiesToPurge(call);
   if (!doomed.ok()) return ErrorResponse(doomed.status());
-  NamedVolumes& named = call.engine.named_volumes();
+  NamedVolumes& named = call.volumes.named;
   const bool keeps = call.query.Flag("keep");
   http::Response response = ObjectResponse([&](ObjectWriter& out) {
     out.PutEach("volumes", *doomed,
@@ -272,14 +273,14 @@ http::Response DeleteNamedVolume(const Call& call) {
   // push the good ones out.
   if (call.state().CopiesOf(call.id).empty() &&
       SeriesOf(call.state(), call.id).empty())
-    call.engine.transfers().plans().Unschedule(call.id);
+    call.volumes.transfers.plans().Unschedule(call.id);
   return response;
 }
 
 http::Response RestoreNamedVolume(const Call& call) {
   const absl::StatusOr<const VolumeCopy*> copy = CopyToUndelete(call);
   if (!copy.ok()) return ErrorResponse(copy.status());
-  if (!call.query.Flag("dryRun")) call.engine.named_volumes().Undelete(**copy);
+  if (!call.query.Flag("dryRun")) call.volumes.named.Undelete(**copy);
   return CopyListResponse(call, {*copy});
 }
 
@@ -287,12 +288,12 @@ http::Response EndVolumeSearch(const Call& call) {
   if (!call.state().unrecorded.searching)
     return ErrorResponse(
         absl::NotFoundError("Marathon is not searching for volumes"));
-  call.engine.volume_survey().EndSearch();
+  call.volumes.survey.EndSearch();
   return CopyListResponse(call, {});
 }
 
 http::Response DisregardVolumes(const Call& call) {
-  if (call.engine.volume_survey().Disregard(call.id) == 0)
+  if (call.volumes.survey.Disregard(call.id) == 0)
     return ErrorResponse(absl::NotFoundError(
         absl::StrCat("Marathon has found no unrecorded volumes of ", call.id)));
   return CopyListResponse(call, {});

@@ -10,8 +10,11 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/client/causes.h"
+#include "core/marathon/engine/operations/parts.h"
 #include "core/marathon/engine/projects/commits.h"
+#include "core/marathon/engine/projects/parts.h"
 #include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/engine/volumes/parts.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
@@ -57,7 +60,7 @@ absl::Status EndRollback(const Call& call, const std::string& deployment_id) {
 absl::Status CancelCommit(const Call& call, const records::Operation& commit) {
   RETURN_IF_ERROR(Affect(call, commit.subject()));
   if (!commit.has_deployment()) {
-    call.engine.commits().Overrule(commit.subject());
+    call.projects.commits.Overrule(commit.subject());
     return absl::OkStatus();
   }
   const auto running = call.state().deployments.find(commit.deployment());
@@ -67,12 +70,12 @@ absl::Status CancelCommit(const Call& call, const records::Operation& commit) {
         absl::FailedPreconditionError("The commit's deployment has ended"));
   RETURN_IF_ERROR(CheckChange(call, Inverse(*running->second.plan->change)));
   RETURN_IF_ERROR(call.engine.RollBack(commit.deployment()).status());
-  call.engine.commits().OnRollback(commit.subject());
+  call.projects.commits.OnRollback(commit.subject());
   return absl::OkStatus();
 }
 
 absl::Status CancelById(const Call& call, const std::string& id) {
-  for (const auto& [number, each] : call.engine.operations().all()) {
+  for (const auto& [number, each] : call.operations.stored.all()) {
     if (IdOf(each) != id || !IsWithin(each.subject(), call.id)) continue;
     if (each.state() == each.CANCELLED) return absl::OkStatus();
     if (each.state() != each.RUNNING)
@@ -81,10 +84,10 @@ absl::Status CancelById(const Call& call, const std::string& id) {
     if (each.has_commit()) return CancelCommit(call, each);
     if (each.has_deployment())
       RETURN_IF_ERROR(EndRollback(call, each.deployment()));
-    call.engine.operations().Cancel(each);
+    call.operations.stored.Cancel(each);
     return absl::OkStatus();
   }
-  for (const auto& [number, each] : call.engine.transfers().all()) {
+  for (const auto& [number, each] : call.volumes.transfers.all()) {
     if (each.id() != id || !IsWithin(each.volume(), call.id)) continue;
     RETURN_IF_ERROR(
         call.caller.Check(rights::Right::kAdminister, each.volume()));
@@ -92,7 +95,7 @@ absl::Status CancelById(const Call& call, const std::string& id) {
     if (each.has_finished_at())
       return client::Because(client::kTooLateCode,
                              absl::FailedPreconditionError(id + " has ended"));
-    call.engine.transfers().Cancel(each);
+    call.volumes.transfers.Cancel(each);
     return absl::OkStatus();
   }
   return absl::NotFoundError(
@@ -108,12 +111,12 @@ http::Response ListOperations(const Call& call) {
   };
   return ObjectResponse([&](ObjectWriter& out) {
     json::JsonWriter& writer = out.Key("operations").StartArray();
-    const StoredOperations& operations = call.engine.operations();
+    const StoredOperations& operations = call.operations.stored;
     for (const auto& [number, each] : operations.all()) {
       if (shows(IdOf(each), each.subject()))
         operations.ViewOf(each).Write(writer);
     }
-    for (const auto& [number, each] : call.engine.transfers().all()) {
+    for (const auto& [number, each] : call.volumes.transfers.all()) {
       if (shows(each.id(), each.volume())) OperationOf(each).Write(writer);
     }
     writer.EndArray();

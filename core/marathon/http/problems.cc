@@ -14,6 +14,7 @@
 #include "core/haproxy/problems.h"
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/floating_address.h"
+#include "core/marathon/engine/projects/parts.h"
 #include "core/marathon/engine/projects/project_jobs.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/engine/transfers/transfers.h"
@@ -21,12 +22,14 @@
 #include "core/marathon/engine/verdict/summary.h"
 #include "core/marathon/engine/volumes/file_store.h"
 #include "core/marathon/engine/volumes/missing_migrations.h"
+#include "core/marathon/engine/volumes/parts.h"
 #include "core/marathon/engine/volumes/written_files.h"
 #include "core/marathon/http/balancer_reports.h"
-#include "core/marathon/http/handlers.h"
+#include "core/marathon/http/ingress_parts.h"
 #include "core/marathon/http/projects.h"
 #include "core/marathon/http/sources.h"
 #include "core/marathon/http/transfers.h"
+#include "core/marathon/http/volume_routes.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/service_policies.h"
@@ -50,7 +53,7 @@ constexpr io::Duration kMeasuringTime = std::chrono::minutes(5);
 
 bool IsBeingChanged(const Call& call, const Workload& workload) {
   return !workload.deployment_id.empty() ||
-         std::ranges::any_of(call.engine.transfers().all(),
+         std::ranges::any_of(call.volumes.transfers.all(),
                              [&](const auto& each) {
                                const std::string& volume = each.second.volume();
                                return !each.second.has_finished_at() &&
@@ -186,7 +189,7 @@ void AddUnscheduledJobs(const ProjectJobs& jobs, Found& out) {
 }
 
 void AddWrittenFiles(const Call& call, const Workload& workload, Found& out) {
-  const auto [paths, left_behind] = call.engine.written_files().Poll(workload);
+  const auto [paths, left_behind] = call.volumes.written_files.Poll(workload);
   for (const auto& [agent_id, left] : left_behind) {
     const std::string host = call.state().agents.NameOf(agent_id);
     out.push_back(
@@ -215,10 +218,10 @@ void AddWrittenFiles(const Call& call, const Workload& workload, Found& out) {
 }
 
 void AddCertificateProblems(const Call& call, const RunSpec& spec, Found& out) {
-  if (call.issuer->stored().orders_paused()) return;
+  if (call.ingress.issuer->stored().orders_paused()) return;
   for (const std::string& name : CertifiedNamesOf(spec)) {
-    const std::string error = call.issuer->ProblemOf(name);
-    const IssuedCertificate held = call.issuer->CertificateOf(name);
+    const std::string error = call.ingress.issuer->ProblemOf(name);
+    const IssuedCertificate held = call.ingress.issuer->CertificateOf(name);
     const bool valid = !held.pem.empty() && call.clock.WallNow() < held.end;
     if (valid && error.empty()) continue;
     const std::string state = valid ? " is not being renewed, and ends at " +
@@ -254,7 +257,7 @@ problems::Problem SilentBalancer(const std::string& name,
 }
 
 void AddBalancerProblems(const Call& call, problems::Findings& out) {
-  for (const BalancerReports::Balancer& each : call.balancers.List()) {
+  for (const BalancerReports::Balancer& each : call.ingress.balancers.List()) {
     if (!each.expiry.empty())
       out.problems.push_back(
           {.kind = "certificate_expiring",
@@ -268,7 +271,7 @@ void AddBalancerProblems(const Call& call, problems::Findings& out) {
     out.silent.insert("balancer:" + each.name);
   }
   // The grace hides only a new problem, so a failover ends none.
-  for (const std::string& name : call.balancers.Awaited()) {
+  for (const std::string& name : call.ingress.balancers.Awaited()) {
     out.problems.push_back(SilentBalancer(name, ""));
     out.problems.back().grace = BalancerReports::kLifetime;
     out.silent.insert("balancer:" + name);
@@ -288,31 +291,34 @@ void AddNameServerProblems(const Call& call, Found& out) {
          .host = address,
          .grace = grace});
   };
-  for (const BalancerReports::Balancer& each : call.name_servers.List()) {
+  for (const BalancerReports::Balancer& each :
+       call.ingress.name_servers.List()) {
     if (each.silence >= BalancerReports::kLifetime) add(each.name, {});
   }
-  for (const std::string& name : call.name_servers.Awaited())
+  for (const std::string& name : call.ingress.name_servers.Awaited())
     add(name, BalancerReports::kLifetime);
 }
 
 // Returns whether it has added a problem.
 bool AddReportedRoute(const Call& call, const std::string& id, Found& out) {
-  const std::vector<BalancerReports::Note> notes = call.balancers.NotesOf(id);
+  const std::vector<BalancerReports::Note> notes =
+      call.ingress.balancers.NotesOf(id);
   if (notes.empty()) return false;
   const auto broken = std::ranges::find_if(notes, [](const auto& each) {
-    return haproxy::BreaksRoute(haproxy::ReportedCause(each.code, each.text));
+    return haproxy::BreaksRoute(haproxy::ReportedCause(each.code));
   });
   const bool is_broken = broken != notes.end();
-  out.push_back({.kind = "app_route",
-                 .subject = "app:" + id,
-                 .severity = is_broken ? problems::Severity::kCritical
-                                       : problems::Severity::kWarning,
-                 .summary = absl::StrCat(
-                     id, ": ", (is_broken ? *broken : notes.front()).text),
-                 .remedy = "see 'mesos apps'",
-                 .owner = id,
-                 .grace = is_broken ? kRelaunchGrace : kChangeGrace,
-                 .reporter = "balancer:" + call.balancers.ReporterOf(id)});
+  out.push_back(
+      {.kind = "app_route",
+       .subject = "app:" + id,
+       .severity = is_broken ? problems::Severity::kCritical
+                             : problems::Severity::kWarning,
+       .summary =
+           absl::StrCat(id, ": ", (is_broken ? *broken : notes.front()).text),
+       .remedy = "see 'mesos apps'",
+       .owner = id,
+       .grace = is_broken ? kRelaunchGrace : kChangeGrace,
+       .reporter = "balancer:" + call.ingress.balancers.ReporterOf(id)});
   return true;
 }
 
@@ -349,8 +355,7 @@ void AddRouteProblem(const Call& call, const RunSpec& spec,
   out.push_back(std::move(problem));
 }
 
-// These are judged as the API shows them, so that `mesos status` can apply the
-// same rules to a Marathon of an earlier release.
+// These are judged as the API shows them.
 void AddVolumeProblems(const Call& call, io::Duration tenure,
                        problems::Findings& findings) {
   Found& out = findings.problems;
@@ -390,7 +395,7 @@ void AddProblemsOfRestore(const Call& call, Found& out) {
                    .remedy = each.Remedy(),
                    .owner = each.id});
   }
-  if (const FloatingAddress& floating = call.engine.floating();
+  if (const FloatingAddress& floating = call.ingress.floating;
       floating.is_taken()) {
     out.push_back(
         {.kind = "second_copy",
@@ -423,25 +428,25 @@ void AddSecretsOf(const RunSpecPtr& spec, const std::string& user,
 
 }  // namespace
 
-void AddSecretUsers(Engine& engine, problems::UsersBySecret& users) {
+void AddSecretUsers(const Call& call, problems::UsersBySecret& users) {
   if (users.empty()) return;
   std::set<std::string> projects;
-  for (const auto& [id, workload] : engine.state().workloads) {
-    const RunSpecPtr spec = engine.state().catalog.FindSpec(id);
+  for (const auto& [id, workload] : call.state().workloads) {
+    const RunSpecPtr spec = call.catalog().FindSpec(id);
     AddSecretsOf(spec, id, users);
     for (const auto& [instance_id, instance] : workload.instances.all())
       AddSecretsOf(instance.spec, id, users);
     projects.insert(ProjectOf(spec));
   }
   for (const std::string& id : projects) {
-    const Project& project = engine.projects().Get(id);
+    const Project& project = call.projects.history.Get(id);
     for (const auto& [number, version] : project.versions) {
       if (number == project.current) continue;
       for (const auto& [service, spec] : version.services)
         AddSecretsOf(spec, absl::StrCat("version ", number, " of ", id), users);
     }
   }
-  const BackupPlans& plans = engine.transfers().plans();
+  const BackupPlans& plans = call.volumes.transfers.plans();
   for (const BackupPlans::Plans* list : {&plans.all(), &plans.scopes()}) {
     for (const auto& [key, plan] : *list) {
       if (plan.has_scope()) continue;
@@ -453,13 +458,12 @@ void AddSecretUsers(Engine& engine, problems::UsersBySecret& users) {
   }
 }
 
-void AddSecretNeeds(Engine& engine, problems::Findings& findings) {
+void AddSecretNeeds(const Call& call, problems::Findings& findings) {
   using problems::SecretNeed;
   if (findings.secret_users.empty()) return;
-  engine.files().ForEachKeptDefinition([&](const RunSpecPtr& spec,
-                                           bool in_use) {
-    if (!spec || (!in_use && !engine.state().catalog.FindSpec(spec->id)))
-      return;
+  call.volumes.files.ForEachKeptDefinition([&](const RunSpecPtr& spec,
+                                               bool in_use) {
+    if (!spec || (!in_use && !call.catalog().FindSpec(spec->id))) return;
     for (const auto& [key, source] : spec->secrets) {
       SecretNeed& need =
           findings.secret_needs[std::string(absl::StripPrefix(source, "/"))];
@@ -472,7 +476,7 @@ void AddSecretNeeds(Engine& engine, problems::Findings& findings) {
 void AddProblems(const Call& call, io::Duration tenure,
                  problems::Findings& findings) {
   Found& out = findings.problems;
-  const bool has_balancers = !call.balancers.List().empty();
+  const bool has_balancers = !call.ingress.balancers.List().empty();
   for (const auto& [id, spec] : call.catalog().specs()) {
     const Workload& workload = *call.state().FindWorkload(id);
     const ServiceSummary summary = call.engine.SummaryOf(workload);
@@ -480,11 +484,12 @@ void AddProblems(const Call& call, io::Duration tenure,
     AddEndedWorkers(workload, out);
     AddWrittenFiles(call, workload, out);
     AddRouteProblem(call, *spec, summary, has_balancers, out);
-    if (call.issuer != nullptr) AddCertificateProblems(call, *spec, out);
+    if (call.ingress.issuer != nullptr)
+      AddCertificateProblems(call, *spec, out);
   }
   for (const auto& [id, workload] : call.state().workloads)
     AddStuckChange(call, workload, out);
-  AddUnscheduledJobs(call.engine.project_jobs(), out);
+  AddUnscheduledJobs(call.projects.jobs, out);
   AddSourceProblems(call, out);
   AddProblemsOfRestore(call, out);
   AddBalancerProblems(call, findings);

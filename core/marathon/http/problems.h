@@ -17,10 +17,10 @@ void AddProblems(const Call& call, io::Duration tenure,
 
 // Adds the apps and pods that name the secrets, now or in a running instance,
 // the project versions that a rollback may restore, and the volumes' backups.
-void AddSecretUsers(Engine& engine, problems::UsersBySecret& users);
+void AddSecretUsers(const Call& call, problems::UsersBySecret& users);
 // Sets `secret_needs` from all kept definitions, except the old versions of
 // deleted apps.
-void AddSecretNeeds(Engine& engine, problems::Findings& findings);
+void AddSecretNeeds(const Call& call, problems::Findings& findings);
 
 }  // namespace quorate::marathon
 

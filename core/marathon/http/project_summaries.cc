@@ -11,8 +11,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/marathon/engine/projects/parts.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/engine/verdict/summary.h"
+#include "core/marathon/http/ingress_parts.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
@@ -110,7 +112,7 @@ void WriteSummedGroup(const Call& call, const SummedGroup& group,
   out.Put("status", NameOf(status));
   out.Put("instances", wanted).Put("available", available);
   out.Put("changed", changed).Put("serviceCount", group.services.size());
-  const Project& project = call.engine.projects().Get(group.id);
+  const Project& project = call.projects.history.Get(group.id);
   if (project.current != 0) out.Put("version", project.current);
   if (const ProjectVersion* version = project.Find(project.current);
       version != nullptr && !version->source.differs && call.Reads(group.id)) {
@@ -125,13 +127,13 @@ void WriteSummedGroup(const Call& call, const SummedGroup& group,
     std::ranges::stable_partition(shown, &SummedService::is_degraded);
     shown.resize(most);
   }
-  out.PutEach("services", shown,
-              [&](const SummedService& each, ObjectWriter& item) {
-                WriteSummary(call.engine, *each.workload, call.clock.Now(),
-                             item, WarningsOf(call, {each.spec->id}));
-                item.Put("available", each.summary.available);
-                if (each.spec->app()) WriteServiceLinks(*each.spec, item);
-              });
+  out.PutEach(
+      "services", shown, [&](const SummedService& each, ObjectWriter& item) {
+        WriteSummary(call.engine, call.ingress.floating.ip(), *each.workload,
+                     call.clock.Now(), item, WarningsOf(call, {each.spec->id}));
+        item.Put("available", each.summary.available);
+        if (each.spec->app()) WriteServiceLinks(*each.spec, item);
+      });
 }
 
 }  // namespace

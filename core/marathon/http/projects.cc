@@ -13,6 +13,7 @@
 #include "core/client/causes.h"
 #include "core/marathon/admission/translations.h"
 #include "core/marathon/engine/projects/commits.h"
+#include "core/marathon/engine/projects/parts.h"
 #include "core/marathon/engine/projects/project_jobs.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/engine/verdict/summary.h"
@@ -54,12 +55,24 @@ struct ProjectRequest {
   std::vector<SentService> services = {};
 };
 
-// The commands of 3.2 and 3.3 name none, but only the later one sends files.
+// Empty unless the client has named a translation that is known here.
 std::string TranslationOfClient(const Call& call) {
-  if (const auto named = call.query.Last("translation"))
-    return *named == kTranslationOf33 ? *named : "";
-  if (call.request.headers.Get("User-Agent") != "mesos") return "";
-  return call.body["files"].is_null() ? kTranslationOf32 : kTranslationOf33;
+  return call.query.Last("translation") == kLatestTranslation
+             ? kLatestTranslation
+             : "";
+}
+
+// The commands of 3.2 and 3.3 name no translation. They ignore keys of a file,
+// so that a scheduled job, for example, would run at once.
+absl::Status CheckClientRelease(const Call& call) {
+  if (call.request.headers.Get("User-Agent") != "mesos" ||
+      call.query.Last("translation"))
+    return absl::OkStatus();
+  return client::Because(
+      "old-client",
+      absl::FailedPreconditionError(
+          "This mesos command is too old to deploy to this cluster; install "
+          "that of Quorate 3.5 or later"));
 }
 
 SentService DescribeSentService(const Call& call, const RunSpec& spec) {
@@ -70,7 +83,7 @@ SentService DescribeSentService(const Call& call, const RunSpec& spec) {
   const RunSpecPtr deployed = call.catalog().FindSpec(spec.id);
   if (ProjectOf(deployed) != call.id) return sent;
   sent.deployed = deployed;
-  sent.origin = call.engine.projects().Get(call.id).OriginOf(*deployed);
+  sent.origin = call.projects.history.Get(call.id).OriginOf(*deployed);
   return sent;
 }
 
@@ -170,7 +183,7 @@ std::string HowToStart(const Call& call) {
   std::string advice;
   for (const auto& [id, spec] : ServicesOf(call.catalog(), call.id)) {
     if (spec->instances > 0 || RunsOnce(*spec)) continue;
-    if (call.engine.projects().Get(call.id).stopped.contains(id))
+    if (call.projects.history.Get(call.id).stopped.contains(id))
       return "; use " +
              problems::Advice(problems::Remedy::kStartProject, call.id);
     advice =
@@ -284,8 +297,18 @@ void WriteProjectVersion(const Call& call, const Project& project,
               });
 }
 
+// See Workload::restarts_as_written.
+std::vector<std::string> ServicesThatRestartAsWritten(
+    const State& state, const Catalog::Specs& services) {
+  std::vector<std::string> ids;
+  for (const auto& [id, spec] : services) {
+    if (state.FindWorkload(id)->restarts_as_written) ids.push_back(id);
+  }
+  return ids;
+}
+
 void WriteProject(const Call& call, const std::string& id, ObjectWriter& out) {
-  const Project& project = call.engine.projects().Get(id);
+  const Project& project = call.projects.history.Get(id);
   const Catalog::Specs services = ServicesOf(call.catalog(), id);
   const std::set<std::string> running = DeploymentsOf(call.state(), id);
   std::vector<std::string> ids;
@@ -304,8 +327,10 @@ void WriteProject(const Call& call, const std::string& id, ObjectWriter& out) {
   out.Put("id", id).Put("status", NameOf(status));
   out.Put("services", ids).Put("instances", wanted).Put("available", available);
   out.Put("deployments", std::vector(running.begin(), running.end()));
-  WriteProjectJobs(call.engine.project_jobs(), services, out);
+  WriteProjectJobs(call.projects.jobs, services, out);
   if (Embeds(call, "origins")) WriteOrigins(project.OriginsOf(services), out);
+  out.PutIfSet("restartAsWritten",
+               ServicesThatRestartAsWritten(call.state(), services));
   if (project.current != 0) out.Put("version", project.current);
   if (!project.stopped.empty()) {
     ObjectWriter stopped = out.Object("stopped");
@@ -340,6 +365,8 @@ http::Response ListProjects(const Call& call) {
 http::Response PutProject(const Call& call) {
   if (call.id == kRootId)
     return MessageResponse(422, "The path must end in the project's name");
+  if (const absl::Status client = CheckClientRelease(call); !client.ok())
+    return ErrorResponse(client);
   Problems problems;
   ProjectRequest request = ReadProjectRequest(call, Field(call.body, problems));
   if (!problems.empty()) return ErrorResponse(problems.ToStatus());
@@ -352,8 +379,6 @@ http::Response PutProject(const Call& call) {
   request.intent.is_commit = *is_commit && !request.source.commit.empty();
   Intent intent = IntentOf(call);
   intent.verify = call.query.Flag("verify", true);
-  intent.client_guards_volumes = false;
-  intent.client_predates_3_3 = TranslationOfClient(call) == kTranslationOf32;
   intent.project = request.intent;
   const RequestEdit edit = [&](const EditContext& context) {
     return EditProject(call, request, context);
@@ -365,19 +390,19 @@ http::Response PutProject(const Call& call) {
     if (!admitted.ok()) return ErrorResponse(admitted.status());
     if (!admitted->change.specs.empty())
       return MessageResponse(409, "These files change services; deploy them");
-    call.engine.RenewDeadlines(call.id);
-    if (!*is_commit) call.engine.commits().Overrule(call.id);
-    call.engine.projects().OnSameFiles(call.id, request.source,
-                                       OriginsAfter(request, admitted->change));
+    call.projects.RenewDeadlines(call.id);
+    if (!*is_commit) call.projects.commits.Overrule(call.id);
+    call.projects.history.OnSameFiles(call.id, request.source,
+                                      OriginsAfter(request, admitted->change));
     return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });
   }
   return Deploy(
       call, edit,
       [&](const Submitted& submitted) {
-        call.engine.RenewDeadlines(call.id);
+        call.projects.RenewDeadlines(call.id);
         if (*is_commit)
-          call.engine.commits().OnSubmitted(call.id, submitted.deployment_id);
-        call.engine.projects().OnDeploy(
+          call.projects.commits.OnSubmitted(call.id, submitted.deployment_id);
+        call.projects.history.OnDeploy(
             call.id, *submitted.change, call.request.principal.value_or(""),
             request.source, OriginsAfter(request, *submitted.change));
         return DeploymentResult(submitted);
@@ -390,15 +415,15 @@ http::Response StopProject(const Call& call) {
   for (const auto& [id, spec] : ServicesOf(call.catalog(), call.id))
     counts[id] = 0;
   return ScaleProject(call, counts, [&](const Submitted& submitted) {
-    call.engine.projects().OnStop(call.id, *submitted.change);
-    call.engine.commits().OnStop(call.id);
+    call.projects.history.OnStop(call.id, *submitted.change);
+    call.projects.commits.OnStop(call.id);
     return DeploymentResult(submitted);
   });
 }
 
 http::Response StartProject(const Call& call) {
   const Catalog::Specs services = ServicesOf(call.catalog(), call.id);
-  InstanceCounts counts = call.engine.projects().Get(call.id).stopped;
+  InstanceCounts counts = call.projects.history.Get(call.id).stopped;
   std::erase_if(counts, [&](const auto& each) {
     return !services.contains(each.first) ||
            services.at(each.first)->instances > 0;
@@ -412,7 +437,7 @@ http::Response StartProject(const Call& call) {
   }
   // Otherwise the end of the deployment lets the commits go on.
   if (counts.empty() && !IntentOf(call).dry_run)
-    call.engine.commits().SetPaused(call.id, false);
+    call.projects.commits.SetPaused(call.id, false);
   return ScaleProject(call, counts, DeploymentResult);
 }
 
@@ -447,7 +472,7 @@ http::Response RestartProject(const Call& call) {
 }
 
 http::Response RenewLease(const Call& call) {
-  if (!call.engine.RenewLease(call.id))
+  if (!call.projects.leases.Renew(call.id))
     return MessageResponse(
         404, absl::StrCat("There is no one-off app '", call.id, "'"));
   return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });

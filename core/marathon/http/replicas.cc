@@ -11,10 +11,11 @@
 #include "core/client/causes.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/volumes/parts.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/http/call.h"
-#include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
+#include "core/marathon/http/volume_routes.h"
 #include "core/marathon/http/way_back.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
@@ -108,7 +109,7 @@ absl::StatusOr<std::vector<std::string>> VolumesToReplace(const Call& call) {
   for (const std::string& name : names) {
     RETURN_IF_ERROR(call.caller.Check(rights::Right::kAdminister, name));
     // A scheduled backup cannot end on a silent host, and soon begins again.
-    const records::Transfer* other = call.engine.transfers().UnfinishedOf(name);
+    const records::Transfer* other = call.volumes.transfers.UnfinishedOf(name);
     const VolumeCopy* copy = call.state().FindVolume(name);
     if (other != nullptr && !(other->scheduled() && copy != nullptr &&
                               call.state().agents.IsSilent(copy->agent->id))) {
@@ -148,9 +149,9 @@ http::Response ReplaceReplica(const Call& call) {
   if (!names.ok()) return ErrorResponse(names.status());
   if (!call.query.Flag("dryRun")) {
     for (const std::string& name : *names) {
-      if (const auto* backup = call.engine.transfers().UnfinishedOf(name))
-        call.engine.transfers().Cancel(*backup);
-      call.engine.named_volumes().Delete(name);
+      if (const auto* backup = call.volumes.transfers.UnfinishedOf(name))
+        call.volumes.transfers.Cancel(*backup);
+      call.volumes.named.Delete(name);
     }
     // Damaged data may have had the app delayed or suspended. This fails only
     // if no launch waits.

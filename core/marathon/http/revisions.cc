@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/marathon/engine/projects/parts.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/projects.h"
@@ -23,8 +24,7 @@ constexpr absl::string_view kRevisionOutcomes[] = {"pending", "worked",
 void WriteRevisions(const Call& call, const std::string& id,
                     ObjectWriter& out) {
   const RevisionTree& tree = call.state().revisions.at(id);
-  const Project& project =
-      call.engine.projects().Get(std::string(ParentId(id)));
+  const Project& project = call.projects.history.Get(std::string(ParentId(id)));
   const std::vector<RevisionId> lineage = tree.LineageOf(tree.head);
   out.Put("id", id).Put("current", tree.head).Put("deleted", tree.is_deleted);
   out.PutEach(

@@ -14,7 +14,9 @@
 #include "core/client/causes.h"
 #include "core/marathon/engine/deployments/rollback_scope.h"
 #include "core/marathon/engine/operations/operations.h"
+#include "core/marathon/engine/operations/parts.h"
 #include "core/marathon/engine/projects/commits.h"
+#include "core/marathon/engine/projects/parts.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/engine/projects/rollback_choice.h"
 #include "core/marathon/http/call.h"
@@ -29,7 +31,7 @@ namespace quorate::marathon::handlers {
 namespace {
 
 RollbackChooser ChooserOf(const Call& call) {
-  return {call.state(), call.engine.projects(), call.engine.commits(), call.id};
+  return {call.state(), call.projects.history, call.projects.commits, call.id};
 }
 
 absl::StatusOr<RollbackChoice> ChooseRollback(const Call& call) {
@@ -76,7 +78,7 @@ absl::StatusOr<Change> PlanUndo(const Call& call, const std::string& id) {
   if (!MayAllOf(call.caller, rights::Right::kDeploy, *plan.change))
     return rights::NotAuthorized(
         "the deployment also changes the apps of others; wait until it ends");
-  if (!plan.rollback_of.empty() || call.engine.operations().IsRollback(id)) {
+  if (!plan.rollback_of.empty() || call.operations.stored.IsRollback(id)) {
     return client::Because(client::kLockedCode,
                            absl::FailedPreconditionError(absl::StrCat(
                                "deployment ", id,
@@ -108,8 +110,8 @@ http::Response UndoDeployment(const Call& call, const std::string& id) {
   const std::string project = ChooserOf(call).project_id();
   const absl::StatusOr<Submitted> submitted = call.engine.RollBack(id);
   if (submitted.ok()) {
-    call.engine.operations().TrackRollback(call.id, submitted->deployment_id);
-    call.engine.commits().OnRollback(project);
+    call.operations.stored.TrackRollback(call.id, submitted->deployment_id);
+    call.projects.commits.OnRollback(project);
   }
   return Acknowledge(call, submitted);
 }
@@ -155,12 +157,10 @@ Intent IntentToRestore(const Call& call,
                        const absl::StatusOr<Restoration>& restoration) {
   Intent intent = IntentOf(call);
   intent.verify = call.query.Flag("verify", true);
-  intent.client_guards_volumes = false;
   intent.is_rollback = true;
-  intent.changes_version = restoration.ok() &&
-                           restoration->version.number > 0 &&
-                           restoration->version.number !=
-                               call.engine.projects().Get(call.id).current;
+  intent.changes_version =
+      restoration.ok() && restoration->version.number > 0 &&
+      restoration->version.number != call.projects.history.Get(call.id).current;
   // A service's own rollback passes the checks of its project too.
   if (!ChooserOf(call).project_id().empty()) intent.project.emplace();
   for (const std::string& id : ServiceIdsOf(call.catalog(), call.id)) {
@@ -188,10 +188,9 @@ http::Response RestoreEarlierVersion(const Call& call,
       call, EditToRestore(call, restoration),
       [&](const Submitted& submitted) {
         if (!project.empty())
-          call.engine.projects().OnRollback(project, restoration->version);
-        call.engine.operations().TrackRollback(call.id,
-                                               submitted.deployment_id);
-        call.engine.commits().OnRollback(project);
+          call.projects.history.OnRollback(project, restoration->version);
+        call.operations.stored.TrackRollback(call.id, submitted.deployment_id);
+        call.projects.commits.OnRollback(project);
         return DeploymentResult(submitted);
       },
       IntentToRestore(call, restoration));
@@ -202,13 +201,13 @@ http::Response CancelBuild(const Call& call, const std::string& id) {
   const std::string project = ChooserOf(call).project_id();
   const records::Operation* commit =
       id == RollbackChooser::kNextCommit
-          ? call.engine.commits().Running(project)
+          ? call.projects.commits.Running(project)
           : nullptr;
   // Its deployment has ended, and the request means the commit that follows.
-  if (commit != nullptr && call.engine.commits().IsDue(project) &&
+  if (commit != nullptr && call.projects.commits.IsDue(project) &&
       !call.state().deployments.contains(commit->deployment()))
     commit = nullptr;
-  for (const auto& [number, each] : call.engine.operations().all()) {
+  for (const auto& [number, each] : call.operations.stored.all()) {
     if (IdOf(each) == id && each.has_commit() && each.subject() == project)
       commit = &each;
   }
@@ -217,7 +216,7 @@ http::Response CancelBuild(const Call& call, const std::string& id) {
                            "?operation= must name a commit of the project");
   const std::string deployment = commit != nullptr ? commit->deployment() : "";
   if (deployment.empty() && !call.query.Flag("dryRun"))
-    call.engine.commits().OverruleAllPushes(project);
+    call.projects.commits.OverruleAllPushes(project);
   return ObjectResponse([&](ObjectWriter& out) {
     out.Put("operation", id).PutIfSet("deployment", deployment);
   });
@@ -229,10 +228,13 @@ bool CanRestoreEarlierVersion(const Call& reader, const std::string& id) {
   // The answer is the same for every reader, whatever its rights.
   std::set<std::string> affected;
   const Call call{.engine = reader.engine,
+                  .volumes = reader.volumes,
+                  .operations = reader.operations,
+                  .projects = reader.projects,
+                  .ingress = reader.ingress,
+                  .steps = reader.steps,
                   .events = reader.events,
                   .warnings = reader.warnings,
-                  .balancers = reader.balancers,
-                  .name_servers = reader.name_servers,
                   .shell = reader.shell,
                   .clock = reader.clock,
                   .rules = reader.rules,
@@ -263,8 +265,8 @@ http::Response GetRollback(const Call& call) {
     if (chooser.CommitUnderWay().empty()) return;
     out.Put("operation", chooser.CommitUnderWay());
     out.PutIfSet("commit",
-                 call.engine.commits().NewestCommit(chooser.project_id()));
-    // The command of 3.3 shows this, and later ones cancel the commit.
+                 call.projects.commits.NewestCommit(chooser.project_id()));
+    // The command cancels the commit, and then asks again.
     if (!choice->operation.empty())
       out.Put(
           "obstacle",

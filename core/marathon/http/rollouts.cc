@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/marathon/engine/operations/evacuations.h"
 #include "core/marathon/engine/operations/operations.h"
+#include "core/marathon/engine/operations/parts.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
@@ -18,7 +19,7 @@ namespace quorate::marathon::handlers {
 namespace {
 
 http::Response SetDraining(const Call& call, bool draining) {
-  Evacuations& evacuations = call.engine.evacuations();
+  Evacuations& evacuations = call.operations.evacuations;
   for (const DrainingInstance& each : evacuations.InstancesOn(call.name))
     call.affected.insert(each.instance->spec->id);
   evacuations.SetDraining(call.name, draining);
@@ -86,7 +87,7 @@ http::Response GetDrain(const Call& call) {
   };
   return ObjectResponse([&](ObjectWriter& out) {
     out.Put("frameworkId", call.state().framework_id);
-    out.PutEach("instances", call.engine.evacuations().InstancesOn(call.name),
+    out.PutEach("instances", call.operations.evacuations.InstancesOn(call.name),
                 write);
   });
 }
@@ -104,7 +105,7 @@ http::Response PostRebalance(const Call& call) {
   const bool is_stored = call.body.is_object() && call.body.members().empty();
   if (is_stored && !call.state().agents.detailed())
     body["agents"].Fail(
-        "is required while no master after version 3.1 lists them to Marathon");
+        "is required until the master has listed them to Marathon");
   std::vector<Destination> destinations =
       is_stored ? DestinationsOf(call.state().agents)
                 : body["agents"].Required().ReadEach(ReadDestination);
@@ -116,8 +117,7 @@ http::Response PostRebalance(const Call& call) {
   std::string operation;
   if (!call.query.Flag("dryRun") && !plans.empty()) {
     if (is_stored)
-      operation =
-          IdOf(call.engine.operations().TrackRebalancing(call.id, plans));
+      operation = IdOf(call.operations.stored.TrackRebalancing(call.id, plans));
     for (const Rebalancing& plan : plans) {
       for (const PlannedMove& move : plan.moves) {
         call.affected.insert(plan.id);
@@ -143,7 +143,7 @@ http::Response DeleteRebalance(const Call& call) {
       cancelled.push_back(id);
     }
   }
-  StoredOperations& operations = call.engine.operations();
+  StoredOperations& operations = call.operations.stored;
   for (const auto& [number, each] : operations.all()) {
     if (each.state() == each.RUNNING && each.kind() == "rebalance" &&
         IsWithin(each.subject(), call.id))

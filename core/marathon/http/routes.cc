@@ -1,38 +1,24 @@
 #include "core/marathon/http/routes.h"
 
+#include <array>
+#include <ranges>
+#include <span>
+
 #include "absl/strings/match.h"
 #include "absl/strings/strip.h"
 #include "core/marathon/catalog/catalog.h"
 #include "core/marathon/http/api.h"
-#include "core/marathon/http/certificates.h"
-#include "core/marathon/http/files.h"
 #include "core/marathon/http/handlers.h"
-#include "core/marathon/http/projects.h"
-#include "core/marathon/http/sources.h"
+#include "core/marathon/http/ingress_routes.h"
+#include "core/marathon/http/project_routes.h"
+#include "core/marathon/http/volume_routes.h"
 #include "core/marathon/spec/id.h"
 
 namespace quorate::marathon {
+namespace routes {
 namespace {
 
-namespace h = handlers;
-
-using rights::kAdministerAll;
-using rights::kDeployId;
-using rights::kDeploySome;
-using rights::kMonitorAll;
-using rights::kMonitorSome;
-using rights::kReadBelow;
-using rights::kReadId;
-using rights::kReadSome;
-
-constexpr int kBody = Route::kBody;
-constexpr int kDryRun = Route::kDryRun;
-constexpr int kOfVersion = Route::kVersion;
-constexpr int kEdit = kBody | kDryRun;
-constexpr int kGroupEdit = kEdit | Route::kAnyBodyType;
-
-// The first match wins.
-constexpr Route kRoutes[] = {
+constexpr Route kAppRoutes[] = {
     {"GET", "/v2/apps", h::ListApps, kReadSome},
     {"POST", "/v2/apps", h::PostApp, kDeploySome, kEdit},
     {"PUT", "/v2/apps", h::PutApps, kDeploySome, kEdit},
@@ -94,32 +80,9 @@ constexpr Route kRoutes[] = {
     {"GET", "/v2/quorate/apps", h::ListSummaries, kReadBelow},
     {"GET", "/v2/quorate/apps{id}", h::ListSummaries, kReadBelow},
     {"GET", "/v2/quorate/deployments/{name}", h::GetProgress, kReadSome},
-    {"GET", "/v2/quorate/projects", h::ListProjects, kReadBelow},
-    {"POST", "/v2/quorate/projects{id}::stop", h::StopProject, kDeployId,
-     kDryRun},
-    {"POST", "/v2/quorate/projects{id}::start", h::StartProject, kDeployId,
-     kDryRun},
-    {"POST", "/v2/quorate/projects{id}::restart", h::RestartProject, kDeployId,
-     kDryRun},
-    {"GET", "/v2/quorate/projects{id}", h::ListProjects, kReadBelow},
-    {"POST", "/v2/quorate/images{id}", h::LookUpImages, kDeployId,
-     Route::kBody},
-    {"POST", "/v2/quorate/host-paths{id}", h::LookUpHostPaths, kDeployId,
-     Route::kBody},
-    {"PUT", "/v2/quorate/projects{id}", h::PutProject, kDeployId, kEdit},
-    {"GET", "/v2/quorate/sources", h::ListSources, kReadSome},
-    {"POST", "/v2/quorate/sources{id}::deploy", h::DeploySource, kDeployId},
-    {"POST", "/v2/quorate/sources{id}::pause", h::PauseSource, kDeployId},
-    {"DELETE", "/v2/quorate/sources{id}::pause", h::PauseSource, kDeployId},
-    {"PUT", "/v2/quorate/sources{id}::report", h::ReportOnSource, kDeployId,
-     kBody},
-    {"GET", "/v2/quorate/sources{id}", h::GetSource, kReadId},
-    {"PUT", "/v2/quorate/sources{id}", h::PutSource, kDeployId, kEdit},
-    {"DELETE", "/v2/quorate/sources{id}", h::DeleteSource, kDeployId},
-    {"POST", "/v2/quorate/leases{id}", h::RenewLease, kDeployId},
-    {"GET", "/v2/quorate/revisions{id}", h::ListRevisions, kReadBelow},
-    {"GET", "/v2/quorate/rollback{id}", h::GetRollback, kReadId},
-    {"POST", "/v2/quorate/rollback{id}", h::PostRollback, kDeployId, kDryRun},
+};
+
+constexpr Route kOperationRoutes[] = {
     {"POST", "/v2/quorate/promote{id}", h::Promote, kDeployId},
     {"POST", "/v2/quorate/rebalance", h::PostRebalance, kDeployId, kEdit},
     {"POST", "/v2/quorate/rebalance{id}", h::PostRebalance, kDeployId, kEdit},
@@ -132,60 +95,27 @@ constexpr Route kRoutes[] = {
     {"PUT", "/v2/quorate/drains/{name}", h::PutDrain, kAdministerAll},
     {"DELETE", "/v2/quorate/drains/{name}", h::DeleteDrain, kAdministerAll},
     {"GET", "/v2/quorate/facts", h::GetFacts, kReadSome},
-    {"POST", "/v2/quorate/files{id}", h::PostFiles, kDeployId},
-    {"GET", "/v2/quorate/files{id}/{name}", h::GetFiles, kReadId},
-    {"GET", "/v2/quorate/services", h::ListServices, kMonitorSome},
-    {"GET", "/v2/quorate/volumes", h::ListVolumes, kReadBelow},
-    {"POST", "/v2/quorate/volumes{id}::restore", h::RestoreVolumes, kDeployId,
-     kDryRun},
-    {"GET", "/v2/quorate/volumes{id}", h::ListVolumes, kReadBelow},
-    {"DELETE", "/v2/quorate/volumes{id}", h::DeleteVolumes, kDeployId, kDryRun},
-    {"POST", "/v2/quorate/named-volumes{id}::restore", h::RestoreNamedVolume,
-     kDeployId, kDryRun},
-    {"POST", "/v2/quorate/named-volumes{id}::expect", h::ExpectNamedVolume,
-     kAdministerAll},
-    {"POST", "/v2/quorate/named-volumes{id}", h::CreateNamedVolume, kDeployId},
-    {"DELETE", "/v2/quorate/named-volumes{id}", h::DeleteNamedVolume, kDeployId,
-     kDryRun},
-    {"POST", "/v2/quorate/replicas{id}::replace", h::ReplaceReplica, kDeployId,
-     kDryRun},
-    {"GET", "/v2/quorate/replicas{id}", h::ListReplicas, kReadId},
-    {"DELETE", "/v2/quorate/volume-search", h::EndVolumeSearch, kAdministerAll},
-    {"DELETE", "/v2/quorate/volume-search{id}", h::DisregardVolumes,
-     kAdministerAll},
-    {"GET", "/v2/quorate/transfers", h::ListTransfers, kReadSome},
-    {"GET", "/v2/quorate/transfers{id}", h::ListTransfers, kReadId},
-    {"POST", "/v2/quorate/transfers", h::PostTransfers, kAdministerAll, kBody},
-    {"POST", "/v2/quorate/transfers{id}", h::PostTransfers, kDeployId, kBody},
-    {"DELETE", "/v2/quorate/transfers{id}", h::CancelTransfers, kDeployId},
-    {"POST", "/v2/quorate/imports{id}", h::ImportVolume, kAdministerAll, kEdit},
-    {"POST", "/v2/quorate/exports{id}", h::ExportVolume, kAdministerAll, kEdit},
-    {"DELETE", "/v2/quorate/backup-schedules{id}", h::DeleteBackupSchedule,
-     kAdministerAll},
-    {"GET", "/v2/quorate/reservations", h::ListReservations, kReadSome},
-    {"PUT", "/v2/quorate/reservations/{name}", h::PutReservation,
-     kAdministerAll, kEdit},
-    {"POST", "/v2/quorate/detach/{name}", h::DetachReservation, kAdministerAll,
-     kDryRun},
-    {"PUT", "/v2/quorate/acme", h::PutAcme, kAdministerAll, kBody},
-    {"DELETE", "/v2/quorate/acme", h::DeleteAcme, kAdministerAll},
-    {"GET", "/v2/quorate/certificates", h::ListCertificates, kMonitorSome},
-    {"GET", "/v2/quorate/certificates/bundle", h::GetCertificateBundle,
-     kMonitorAll},
-    {"PUT", "/v2/quorate/floating-address", h::PutFloatingAddress,
-     kAdministerAll, kBody},
-    {"DELETE", "/v2/quorate/floating-address", h::DeleteFloatingAddress,
-     kAdministerAll},
-    {"GET", "/v2/quorate/balancers", h::ListBalancers, kMonitorAll},
-    {"PUT", "/v2/quorate/balancers/{name}", h::PutBalancer, kMonitorAll, kBody},
-    {"DELETE", "/v2/quorate/balancers/{name}", h::RetireBalancer,
-     kAdministerAll},
+};
 
+constexpr Route kServerRoutes[] = {
     {"GET", "/v2/info", h::GetInfo, kMonitorSome},
     {"GET", "/v2/leader", h::GetLeader, kMonitorSome},
     {"DELETE", "/v2/leader", h::DeleteLeader, kAdministerAll},
     {"GET", "/v2/plugins", h::ListPlugins, kMonitorSome},
 };
+
+// The first match wins.
+auto All() {
+  static const std::array<std::span<const Route>, 8> kTables = {
+      kAppRoutes,   OfProjects(), kOperationRoutes, OfFiles(),
+      OfServices(), OfVolumes(),  OfIngress(),      kServerRoutes};
+  return std::views::join(kTables);
+}
+
+}  // namespace
+}  // namespace routes
+
+namespace {
 
 bool Matches(absl::string_view pattern, absl::string_view path,
              absl::string_view& id, absl::string_view& name) {
@@ -218,10 +148,10 @@ bool EndsInStoredId(absl::string_view path, const Catalog& catalog) {
 }  // namespace
 
 std::vector<std::pair<absl::string_view, absl::string_view>> ApiRoutes() {
-  std::vector<std::pair<absl::string_view, absl::string_view>> routes;
-  for (const Route& route : kRoutes)
-    routes.emplace_back(route.method, route.pattern);
-  return routes;
+  std::vector<std::pair<absl::string_view, absl::string_view>> listed;
+  for (const Route& route : routes::All())
+    listed.emplace_back(route.method, route.pattern);
+  return listed;
 }
 
 RouteMatch FindRoute(absl::string_view method, absl::string_view path,
@@ -229,7 +159,7 @@ RouteMatch FindRoute(absl::string_view method, absl::string_view path,
   if (method == "HEAD") method = "GET";
   const bool is_stored_id = EndsInStoredId(path, catalog);
   RouteMatch match;
-  for (const Route& route : kRoutes) {
+  for (const Route& route : routes::All()) {
     absl::string_view id;
     absl::string_view name;
     if (!Matches(route.pattern, path, id, name)) continue;

@@ -1,4 +1,4 @@
-// The table of the API's routes.
+// Finds a request's route in the tables of the API and of the features.
 
 #ifndef QUORATE_CORE_MARATHON_HTTP_ROUTES_H_
 #define QUORATE_CORE_MARATHON_HTTP_ROUTES_H_
@@ -7,31 +7,11 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/http/message.h"
-#include "core/rights/right.h"
+#include "core/marathon/http/route.h"
 
 namespace quorate::marathon {
 
-struct Call;
 class Catalog;
-
-struct Route {
-  enum Traits {
-    kNone = 0,
-    kBody = 1,         // Takes a JSON body.
-    kAnyBodyType = 2,  // The body's Content-Type does not matter.
-    kDryRun = 4,       // Supports dryRun=true.
-    kVersion = 8,      // "{name}" is a version.
-  };
-
-  absl::string_view method;
-  // "{id}" stands for one or more segments with their leading slashes, and a
-  // final "{name}" for one segment.
-  absl::string_view pattern;
-  http::Response (*handler)(const Call&);
-  rights::Need need;
-  int traits = kNone;
-};
 
 struct RouteMatch {
   const Route* route = nullptr;  // Null if there is none for the method.

@@ -7,6 +7,7 @@
 #include "core/base/version.h"
 #include "core/framework_host/framework_host.h"
 #include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/engine/volumes/parts.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
@@ -74,7 +75,7 @@ http::Response GetInfo(const Call& call) {
     out.Put("buildref", absl::StrCat("quorate-", kVersion));
     out.Put("elected", true).Put("leader", call.shell.address());
     out.PutIfSet("frameworkId", call.state().framework_id);
-    if (call.engine.transfers().is_trial()) out.Put("trial", true);
+    if (call.volumes.transfers.is_trial()) out.Put("trial", true);
     PutConfig(call, out);
     PutZooKeeperConfig(call, out);
     out.Object("http_config").Put("http_port", call.shell.options().bind.port);

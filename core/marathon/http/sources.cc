@@ -12,12 +12,13 @@
 #include "core/auth/secret_name.h"
 #include "core/framework_host/framework_host.h"
 #include "core/marathon/engine/projects/commits.h"
+#include "core/marathon/engine/projects/parts.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/http/follower_app.h"
-#include "core/marathon/http/handlers.h"
 #include "core/marathon/http/hooks.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/json/field.h"
+#include "core/marathon/requests/spec_edits.h"
 #include "core/marathon/spec/id.h"
 #include "core/problems/remedies.h"
 #include "core/rights/bounds.h"
@@ -113,15 +114,27 @@ absl::StatusOr<SourceRecord> ReadSource(const Call& call) {
 }
 
 // The app is beyond the team's bounds, so that no member can edit or enter it.
-http::Response ChangeFollower(const Call& call,
-                              http::Response (*handler)(const Call&),
-                              json::Value body) {
+http::Response ChangeFollower(const Call& call, const RequestEdit& edit) {
   Call inner = call;
   inner.caller = call.caller.As(call.caller.FollowerOf(""));
   inner.id += wire::kFollowerSuffix;
-  inner.query = Query::Parse("/?force=true&partialUpdate=false").value();
-  inner.body = std::move(body);
-  return handler(inner);
+  inner.query = Query::Parse("/?force=true").value();
+  return Deploy(inner, edit);
+}
+
+http::Response PutFollower(const Call& call, const SourceRecord& source) {
+  const json::Value app = FollowerApp(call, source);
+  return ChangeFollower(call, [&](const EditContext& context) {
+    return UpdateApp(context, call.id + wire::kFollowerSuffix, app,
+                     UpdateMode::kReplace);
+  });
+}
+
+http::Response RestartFollower(const Call& call) {
+  return ChangeFollower(call, [&](const EditContext& context) {
+    return Restart(context.catalog, call.id + wire::kFollowerSuffix,
+                   context.version);
+  });
 }
 
 // Returns "" if the state says all.
@@ -129,19 +142,19 @@ std::string StatusOfSource(const Call& call, const std::string& id,
                            const SourceRecord& record) {
   const SourceRecord::Progress& progress = record.progress();
   if (record.state() != record.DEPLOYED && !progress.is_cancelled()) return "";
-  if (call.engine.commits().IsRolledBack(id)) return "rolled back";
+  if (call.projects.commits.IsRolledBack(id)) return "rolled back";
   if (progress.is_cancelled()) return "cancelled";
   return progress.version() != 0 &&
-                 progress.version() != call.engine.projects().Get(id).current
+                 progress.version() != call.projects.history.Get(id).current
              ? "replaced"
              : "";
 }
 
-// The programs of 3.3 know six states. They take a held commit for deployed,
-// and one that cannot run for failed.
+// The `state` of a held commit is "deployed", and that of one that cannot run
+// is "failed". The `status` tells them apart.
 void WriteProgress(const Call& call, const std::string& id,
                    const SourceRecord& record, ObjectWriter& out) {
-  const Commits& commits = call.engine.commits();
+  const Commits& commits = call.projects.commits;
   const records::Operation* running = commits.Running(id);
   const bool is_submitted = running != nullptr && running->has_deployment();
   const std::vector<std::string> held =
@@ -158,7 +171,6 @@ void WriteProgress(const Call& call, const std::string& id,
   out.PutIfSet("heldServices", held);
   if (running != nullptr) out.Put("operation", IdOf(*running));
   if (is_submitted) out.Put("deploymentId", running->deployment());
-  // A follower of 3.4 knows no pause.
   out.Put("busy", commits.IsBusy(id) || record.progress().is_paused() ||
                       Commits::WaitsAfterRestore(record));
   if (record.is_restored()) out.Put("restored", true);
@@ -172,7 +184,7 @@ void WriteProgress(const Call& call, const std::string& id,
   out.PutIfSet("commit", record.commit()).Put("log", record.log());
   out.Put("skippedLines", record.progress().skipped_lines());
   out.PutIfSet("error", record.progress().error());
-  const Project& project = call.engine.projects().Get(id);
+  const Project& project = call.projects.history.Get(id);
   const ProjectVersion* version = project.Find(project.current);
   if (version != nullptr && !version->interrupted && !version->source.differs)
     out.PutIfSet("runningCommit", version->source.commit);
@@ -225,7 +237,7 @@ bool KeepsCommit(const Call& call, const SourceRecord& earlier,
       settings.branch() != earlier.branch() ||
       settings.path() != earlier.path())
     return false;
-  const Commits& commits = call.engine.commits();
+  const Commits& commits = call.projects.commits;
   if (commits.IsRolledBack(call.id) || earlier.progress().is_cancelled() ||
       earlier.progress().is_paused() || Commits::WaitsAfterRestore(earlier))
     return true;
@@ -238,10 +250,10 @@ bool KeepsCommit(const Call& call, const SourceRecord& earlier,
 }
 
 void SaveSettings(const Call& call, const SourceRecord& settings) {
-  const Sources::Source* earlier = call.engine.sources().Find(call.id);
+  const Sources::Source* earlier = call.projects.sources.Find(call.id);
   SourceRecord record = earlier != nullptr ? earlier->record : SourceRecord();
   if (earlier == nullptr)
-    record.set_hook_secret(call.engine.sources().NewHookSecret());
+    record.set_hook_secret(call.projects.sources.NewHookSecret());
   const bool keeps_commit = KeepsCommit(call, record, settings);
   if (record.repository() != settings.repository()) {
     // The submodules stay, because the repository may only have moved.
@@ -249,7 +261,7 @@ void SaveSettings(const Call& call, const SourceRecord& settings) {
   }
   // New variables take effect at the end of a pause.
   if (record.progress().is_paused() && !record.progress().is_cancelled() &&
-      !call.engine.commits().IsRolledBack(call.id) &&
+      !call.projects.commits.IsRolledBack(call.id) &&
       record.variables() != settings.variables())
     record.mutable_progress()->set_is_cut_short(true);
   // ReadSource sets all others.
@@ -257,8 +269,8 @@ void SaveSettings(const Call& call, const SourceRecord& settings) {
   record.clear_interval_seconds();
   record.clear_hold();
   record.MergeFrom(settings);
-  keeps_commit ? call.engine.sources().Save(call.id, record)
-               : call.engine.commits().Request(call.id, record);
+  keeps_commit ? call.projects.sources.Save(call.id, record)
+               : call.projects.commits.Request(call.id, record);
 }
 
 absl::StatusOr<Commits::Report> ReadReport(const Call& call) {
@@ -292,20 +304,10 @@ std::string LastLineOf(absl::string_view log) {
   return std::string(log.substr(log.rfind('\n') + 1, 300));
 }
 
-// A follower of 3.3 runs its own program to deploy, and cannot find it after an
-// upgrade of its host. The whole log is then the shell's complaint.
-bool HasLostItsProgram(const Commits::Report& report) {
-  if (!report.log) return false;
-  const absl::string_view log = absl::StripTrailingAsciiWhitespace(*report.log);
-  return report.state == SourceRecord::FAILED &&
-         absl::StartsWith(log, "sh: ") && absl::StrContains(log, " exec: : ") &&
-         !absl::StrContains(log, '\n');
-}
-
 }  // namespace
 
 void AddSourceProblems(const Call& call, std::vector<problems::Problem>& out) {
-  for (const auto& [id, source] : call.engine.sources().all()) {
+  for (const auto& [id, source] : call.projects.sources.all()) {
     const SourceRecord& record = source.record;
     if (Commits::WaitsAfterRestore(record)) {
       out.push_back(
@@ -346,20 +348,16 @@ void AddSourceProblems(const Call& call, std::vector<problems::Problem>& out) {
 
 absl::StatusOr<bool> IsFromFollower(const Call& call,
                                     const std::string& commit) {
-  const records::Operation* building = call.engine.commits().Building(call.id);
+  const records::Operation* building = call.projects.commits.Building(call.id);
   const bool is_awaited = building != nullptr && building->commit() == commit;
   const std::optional<std::string> request = call.query.Last("sourceRequest");
-  // A follower of 3.3 names no request.
   const std::optional<std::string>& user = call.request.principal;
-  if (!request &&
-      !(user ? user->starts_with(wire::kFollowerPrefix) : is_awaited))
+  if (!request && !(user && user->starts_with(wire::kFollowerPrefix)))
     return false;
   if (call.query.Flag("dryRun") ||
       (is_awaited &&
-       (!request ||
-        *request ==
-            absl::StrCat(
-                call.engine.sources().Find(call.id)->record.request()))))
+       request ==
+           absl::StrCat(call.projects.sources.Find(call.id)->record.request())))
     return true;
   return absl::FailedPreconditionError(
       "This commit was cancelled, or has been submitted already");
@@ -369,18 +367,18 @@ namespace handlers {
 
 http::Response ListSources(const Call& call) {
   std::vector<std::string> ids;
-  for (const auto& [id, source] : call.engine.sources().all()) {
+  for (const auto& [id, source] : call.projects.sources.all()) {
     if (call.Reads(id)) ids.push_back(id);
   }
   return ObjectResponse([&](ObjectWriter& out) {
     out.PutEach("sources", ids, [&](const std::string& id, ObjectWriter& item) {
-      WriteSource(call, id, *call.engine.sources().Find(id), item);
+      WriteSource(call, id, *call.projects.sources.Find(id), item);
     });
   });
 }
 
 http::Response GetSource(const Call& call) {
-  const Sources::Source* source = call.engine.sources().Find(call.id);
+  const Sources::Source* source = call.projects.sources.Find(call.id);
   if (source == nullptr) return NoSource(call);
   return ObjectResponse(
       [&](ObjectWriter& out) { WriteSource(call, call.id, *source, out); });
@@ -402,14 +400,13 @@ http::Response PutSource(const Call& call) {
   if (!allowed.ok()) return ErrorResponse(allowed);
   if (call.query.Flag("dryRun"))
     return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });
-  http::Response started =
-      ChangeFollower(call, PutApp, FollowerApp(call, *source));
+  http::Response started = PutFollower(call, *source);
   if (started.status / 100 != 2) return started;
-  const Sources::Source* earlier = call.engine.sources().Find(call.id);
+  const Sources::Source* earlier = call.projects.sources.Find(call.id);
   // A follower gets the value of its secret only when it starts.
   if (earlier != nullptr && !source->credentials().empty() &&
       earlier->record.credentials() == source->credentials()) {
-    http::Response restarted = ChangeFollower(call, RestartApp, json::Value());
+    http::Response restarted = RestartFollower(call);
     if (restarted.status / 100 != 2) return restarted;
   }
   SaveSettings(call, *source);
@@ -417,47 +414,47 @@ http::Response PutSource(const Call& call) {
 }
 
 http::Response DeploySource(const Call& call) {
-  const Sources::Source* source = call.engine.sources().Find(call.id);
+  const Sources::Source* source = call.projects.sources.Find(call.id);
   if (source == nullptr) return NoSource(call);
   SourceRecord record = source->record;
   record.clear_hold();
   const RunSpecPtr follower =
       call.catalog().FindSpec(call.id + wire::kFollowerSuffix);
   if (!follower || follower->instances == 0) {
-    http::Response started =
-        ChangeFollower(call, PutApp, FollowerApp(call, record));
+    http::Response started = PutFollower(call, record);
     if (started.status / 100 != 2) return started;
   }
   SourceRecord::Progress wish;
   wish.set_replaces_volumes(call.query.Flag("replaceVolumes"));
   if (const auto commit = call.query.Last("commit"))
     wish.set_planned_commit(commit->substr(0, kMaxSourceWordBytes));
-  call.engine.commits().Request(call.id, std::move(record), wish);
+  call.projects.commits.Request(call.id, std::move(record), wish);
   return GetSource(call);
 }
 
 http::Response PauseSource(const Call& call) {
-  if (call.engine.sources().Find(call.id) == nullptr) return NoSource(call);
-  call.engine.commits().SetPaused(call.id, call.request.method == "POST");
+  if (call.projects.sources.Find(call.id) == nullptr) return NoSource(call);
+  call.projects.commits.SetPaused(call.id, call.request.method == "POST");
   return GetSource(call);
 }
 
 http::Response ReportOnSource(const Call& call) {
-  if (call.engine.sources().Find(call.id) == nullptr) return NoSource(call);
+  if (call.projects.sources.Find(call.id) == nullptr) return NoSource(call);
   const absl::StatusOr<Commits::Report> report = ReadReport(call);
   if (!report.ok()) return ErrorResponse(report.status());
   // The commit stays due, so the follower's successor deploys it.
-  if (HasLostItsProgram(*report)) {
-    http::Response restarted = ChangeFollower(call, RestartApp, json::Value());
+  if (Commits::OmitsHead(call.projects.sources.Find(call.id)->record,
+                         *report)) {
+    http::Response restarted = RestartFollower(call);
     return restarted.status / 100 == 2 ? GetSource(call) : restarted;
   }
-  call.engine.commits().OnReport(call.id, *report);
+  call.projects.commits.OnReport(call.id, *report);
   return GetSource(call);
 }
 
 http::Response DeleteSource(const Call& call) {
-  if (call.engine.sources().Find(call.id) == nullptr) return NoSource(call);
-  const absl::Status removed = call.engine.sources().Remove(call.id);
+  if (call.projects.sources.Find(call.id) == nullptr) return NoSource(call);
+  const absl::Status removed = call.projects.sources.Remove(call.id);
   if (!removed.ok()) return ErrorResponse(removed);
   return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });
 }

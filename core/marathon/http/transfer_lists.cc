@@ -7,9 +7,10 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "core/marathon/http/handlers.h"
+#include "core/marathon/engine/volumes/parts.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/http/transfers.h"
+#include "core/marathon/http/volume_routes.h"
 #include "core/marathon/spec/id.h"
 #include "core/problems/remedies.h"
 
@@ -59,7 +60,7 @@ bool IsAbout(const records::Transfer& transfer, const std::string& id) {
 
 void WriteBackups(const Call& call, const std::string& key,
                   const VolumeSeries& series, ObjectWriter& out) {
-  const BackupPlans& plans = call.engine.transfers().plans();
+  const BackupPlans& plans = call.volumes.transfers.plans();
   const records::BackupSettings& settings = plans.Of(key).settings();
   const auto& history = plans.HistoryOf(key, series.id);
   out.Put("volume", SubjectOfPlan(key))
@@ -94,7 +95,7 @@ void WriteBackups(const Call& call, const std::string& key,
 http::Response TransferList(
     const Call& call, const std::vector<const records::Transfer*>& transfers,
     const std::vector<std::string>& left_out) {
-  const BackupPlans& plans = call.engine.transfers().plans();
+  const BackupPlans& plans = call.volumes.transfers.plans();
   const bool is_volume = !SeriesOf(call.state(), call.id).empty();
   std::vector<std::pair<std::string, VolumeSeries>> backed_up;
   for (const auto& [key, plan] : plans.all()) {
@@ -119,7 +120,7 @@ http::Response TransferList(
 http::Response ListTransfers(const Call& call) {
   const bool is_volume = !SeriesOf(call.state(), call.id).empty();
   std::vector<const records::Transfer*> found;
-  for (const auto& [number, each] : call.engine.transfers().all()) {
+  for (const auto& [number, each] : call.volumes.transfers.all()) {
     if (call.Reads(each.volume()) &&
         (IsAbout(each, call.id) ||
          (!is_volume && IsWithin(each.volume(), call.id))))
@@ -133,13 +134,13 @@ http::Response CancelTransfers(const Call& call) {
       call.caller.Check(rights::Right::kAdminister, call.id);
   if (!allowed.ok()) return ErrorResponse(allowed);
   std::vector<const records::Transfer*> cancelled;
-  for (const auto& [number, each] : call.engine.transfers().all()) {
+  for (const auto& [number, each] : call.volumes.transfers.all()) {
     if (IsAbout(each, call.id) && !each.has_finished_at())
       cancelled.push_back(&each);
   }
   // The restores of a service's replicas end together.
   for (const records::Transfer* each : cancelled) {
-    if (!each->has_finished_at()) call.engine.transfers().Cancel(*each);
+    if (!each->has_finished_at()) call.volumes.transfers.Cancel(*each);
   }
   if (cancelled.empty())
     return MessageResponse(
@@ -148,7 +149,7 @@ http::Response CancelTransfers(const Call& call) {
 }
 
 http::Response DeleteBackupSchedule(const Call& call) {
-  BackupPlans& plans = call.engine.transfers().plans();
+  BackupPlans& plans = call.volumes.transfers.plans();
   if ((!plans.Of(call.id).has_scope() && plans.Unschedule(call.id)) ||
       plans.UnscheduleScope(call.id))
     return TransferList(call, {});

@@ -18,11 +18,12 @@
 #include "core/backup/schedule.h"
 #include "core/client/causes.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/volumes/parts.h"
 #include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/http/call.h"
-#include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/http/transfers.h"
+#include "core/marathon/http/volume_routes.h"
 #include "core/marathon/json/field.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
@@ -150,7 +151,7 @@ void ReadRestoreChoices(const Field& in, TransferRequest& request) {
 
 absl::Status ReadBackupSettings(const Call& call, const Field& in,
                                 TransferRecord& record) {
-  const BackupPlans& plans = call.engine.transfers().plans();
+  const BackupPlans& plans = call.volumes.transfers.plans();
   const bool schedules = in["everySeconds"].present();
   const bool backs_up = record.kind() == record.BACKUP;
   records::BackupSettings known = plans.Of(call.id).settings();
@@ -184,7 +185,7 @@ absl::Status ReadBackupSettings(const Call& call, const Field& in,
 }
 
 absl::Status NoRepositoryFor(const Call& call) {
-  for (const auto& [volume, plan] : call.engine.transfers().plans().all()) {
+  for (const auto& [volume, plan] : call.volumes.transfers.plans().all()) {
     for (const auto& history : plan.series()) {
       if ((std::ranges::count(history.companions(), call.id) == 0 &&
            std::ranges::count(history.replica_volumes(), call.id) == 0) ||
@@ -249,7 +250,7 @@ absl::Status ReadTransferRequest(const Call& call, TransferRequest& request) {
   if (settings.repository().empty()) return NoRepositoryFor(call);
   if (kind == record.BACKUP)
     RETURN_IF_ERROR(
-        CheckWritable(call.engine.transfers().trial(), settings.repository()));
+        CheckWritable(call.volumes.transfers.trial(), settings.repository()));
   if (settings.secret().empty() && settings.password_file().empty()) {
     return absl::FailedPreconditionError(
         "The repository needs a password; give --secret or --password_file");
@@ -296,7 +297,7 @@ absl::Status ChooseFateOfOthers(const Call& call, TransferRecord& record) {
       CopiesOfReplicas(call.state(), app), [&](const VolumeCopy* each) {
         return ReplicaOfVolume(app, each->name) == 1;
       });
-  const BackupPlans& plans = call.engine.transfers().plans();
+  const BackupPlans& plans = call.volumes.transfers.plans();
   if (is_alone || HasPrimaryCheck(app) || plans.TakesOneReplica(app) ||
       HasLostAllReplicas(call.state(), app))
     return absl::OkStatus();
@@ -351,8 +352,7 @@ absl::Status AddRestoredCompanions(const Call& call, TransferRecord& record) {
     }
   } else if (record.kind() == record.RESTORE) {
     names = UsedTogetherWith(state, call.id);
-    for (const std::string& name : call.engine.transfers()
-                                       .plans()
+    for (const std::string& name : call.volumes.transfers.plans()
                                        .HistoryOf(call.id, call.id)
                                        .companions()) {
       if (state.FindVolume(name) != nullptr) names.insert(name);
@@ -388,7 +388,7 @@ absl::Status TransferIsInTheWay(const TransferRecord& other) {
 absl::Status CheckSeries(const Call& call, const TransferRecord& record,
                          const VolumeSeries& series, const std::string& hint) {
   const TransferRecord* other =
-      call.engine.transfers().InTheWayOf(record.kind(), series.id);
+      call.volumes.transfers.InTheWayOf(record.kind(), series.id);
   if (other != nullptr && !GivesWay(*other) &&
       (PlanOf(*other) == call.id || other->kind() != other->BACKUP))
     return TransferIsInTheWay(*other);
@@ -412,7 +412,7 @@ absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
     const Call& call, const TransferRequest& request) {
   const TransferRecord& record = request.record;
   std::vector<VolumeSeries> all =
-      call.engine.transfers().plans().SeriesOfPlan(call.id);
+      call.volumes.transfers.plans().SeriesOfPlan(call.id);
   const KeptCopy kept = FindKeptCopy(call.state(), call.id, record.target());
   if (all.empty() && !kept.agent) return NoSuchVolume(call);
   if (record.kind() == record.REVERT) {
@@ -475,7 +475,7 @@ absl::Status WantForPlan(const Call& call, const TransferRecord& record,
       each.clear_target();
     }
     if (each.kind() == each.RESTORE) {
-      *each.mutable_owner() = call.engine.transfers().plans().OwnerOf(
+      *each.mutable_owner() = call.volumes.transfers.plans().OwnerOf(
           call.id, series.id, each.settings().repository());
     }
     wanted.transfers.emplace_back(std::move(each), series);
@@ -502,7 +502,7 @@ absl::Status WantWithin(const Call& call, const std::string& key,
 // The plans of a service or a project, each with the service whose replicas it
 // stands for.
 std::map<std::string, std::string> PlansWithin(const Call& call) {
-  const BackupPlans& plans = call.engine.transfers().plans();
+  const BackupPlans& plans = call.volumes.transfers.plans();
   const auto takes_one = [&](const RunSpec& service) {
     if (!call.body["all"].is_null()) return !call.body["all"].AsBool();
     if (!call.body["settings"]["everySeconds"].is_null())
@@ -538,7 +538,7 @@ std::map<std::string, std::string> WithoutImports(
 }
 
 std::string OwnScheduleText(const Call& call, const std::string& key) {
-  const BackupPlans& plans = call.engine.transfers().plans();
+  const BackupPlans& plans = call.volumes.transfers.plans();
   const records::BackupPlan& plan = plans.Of(key);
   const std::string to(call.body["settings"]["repository"].AsString(
       plans.OfScope(call.id).settings().repository()));
@@ -569,7 +569,7 @@ void NoteHostPathsLeftOut(const Call& call, WantedTransfers& wanted) {
 }
 
 absl::Status WantBackupsWithin(const Call& call, WantedTransfers& wanted) {
-  BackupPlans& plans = call.engine.transfers().plans();
+  BackupPlans& plans = call.volumes.transfers.plans();
   const bool schedules = !call.body["settings"]["everySeconds"].is_null();
   for (const auto& [key, service] :
        WithoutImports(call, PlansWithin(call), wanted)) {
@@ -599,7 +599,7 @@ absl::Status WantBackupsWithin(const Call& call, WantedTransfers& wanted) {
   RETURN_IF_ERROR(ReadTransferRequest(call, request));
   plans.ScheduleScope(call.id, request.record.settings(),
                       EpochSeconds(call.clock.WallNow()));
-  call.engine.transfers().StartDueBackupsSoon();
+  call.volumes.transfers.StartDueBackupsSoon();
   wanted.left_out.push_back(
       absl::StrCat("the schedule of ", call.id, " waits for new volumes"));
   return absl::OkStatus();
@@ -608,7 +608,7 @@ absl::Status WantBackupsWithin(const Call& call, WantedTransfers& wanted) {
 // The schedules of release 3.2 took the volumes of single replicas.
 absl::StatusOr<std::string> SourceOfService(const Call& call,
                                             const RunSpec& service) {
-  const BackupPlans& plans = call.engine.transfers().plans();
+  const BackupPlans& plans = call.volumes.transfers.plans();
   const std::string backup(call.body["backup"].AsString());
   std::vector<std::string> keys = plans.SourcesFor(service);
   if (backup != "latest") {
@@ -642,7 +642,7 @@ bool IsLostPlan(const Call& call, const std::string& key,
 
 // At the root, only the volumes of lost hosts are restored.
 absl::Status WantRestoresWithin(const Call& call, WantedTransfers& wanted) {
-  const BackupPlans& plans = call.engine.transfers().plans();
+  const BackupPlans& plans = call.volumes.transfers.plans();
   const bool only_lost = call.id == kRootId;
   const auto within = WithoutImports(call, PlansWithin(call), wanted);
   if (within.empty() && !only_lost) return NoSuchVolume(call);
@@ -687,7 +687,7 @@ absl::Status WantRestoresWithin(const Call& call, WantedTransfers& wanted) {
 
 // Gives all replicas the data that they had before a restore.
 absl::Status WantReversalOfService(const Call& call, WantedTransfers& wanted) {
-  const Transfers& transfers = call.engine.transfers();
+  const Transfers& transfers = call.volumes.transfers;
   TransferRequest request;
   RETURN_IF_ERROR(ReadTransferRequest(call, request));
   if (request.record.has_new_name())
@@ -727,7 +727,7 @@ bool NamesScope(const Call& call) {
 absl::Status WantTransfers(const Call& call, WantedTransfers& wanted) {
   RETURN_IF_ERROR(call.caller.Check(rights::Right::kAdminister, call.id));
   const std::string kind = absl::AsciiStrToLower(call.body["kind"].AsString());
-  call.engine.transfers().plans().Inherit();
+  call.volumes.transfers.plans().Inherit();
   if (call.id == kRootId) {
     if (kind == "restore") return WantRestoresWithin(call, wanted);
     return absl::InvalidArgumentError("Only a restore can do without a volume");
@@ -758,7 +758,7 @@ http::Response PostTransfers(const Call& call) {
   WantedTransfers wanted;
   const absl::Status status = WantTransfers(call, wanted);
   if (!status.ok()) return ErrorResponse(status);
-  Transfers& transfers = call.engine.transfers();
+  Transfers& transfers = call.volumes.transfers;
   for (const auto& [record, series] : wanted.transfers) {
     const TransferRecord* other =
         transfers.InTheWayOf(record.kind(), series.id);

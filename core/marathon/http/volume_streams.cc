@@ -10,11 +10,12 @@
 #include "core/client/causes.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/volumes/parts.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
-#include "core/marathon/http/handlers.h"
 #include "core/marathon/http/named_volumes.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/http/transfers.h"
+#include "core/marathon/http/volume_routes.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/problems/remedies.h"
@@ -74,7 +75,7 @@ absl::Status PrepareImport(const Call& call, records::Transfer& record) {
         call.id + " has persistent volumes; fill those with 'mesos cp'");
   RETURN_IF_ERROR(CheckCreation(call, agent->id));
   if (!call.query.Flag("dryRun"))
-    call.engine.named_volumes().CreateForImport(call.id, agent);
+    call.volumes.named.CreateForImport(call.id, agent);
   return absl::OkStatus();
 }
 
@@ -90,7 +91,6 @@ absl::Status PrepareExport(const Call& call, records::Transfer& record) {
   record.set_kind(record.EXPORT);
   record.mutable_settings()->set_live(is_live);
   const VolumeCopy* current = call.state().FindVolume(call.id);
-  // To a client, 404 means that Marathon predates this route.
   if (current == nullptr || AwaitsImport(*current))
     return client::Because(client::kNotFoundCode,
                            absl::FailedPreconditionError(absl::StrCat(
@@ -113,7 +113,7 @@ absl::Status PrepareExport(const Call& call, records::Transfer& record) {
 http::Response StartStream(const Call& call,
                            absl::Status (*prepare)(const Call&,
                                                    records::Transfer&)) {
-  Transfers& transfers = call.engine.transfers();
+  Transfers& transfers = call.volumes.transfers;
   if (const records::Transfer* other = transfers.UnfinishedOf(call.id)) {
     return ErrorResponse(
         client::Because(client::kTransferRunsCode,

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/engine/volumes/parts.h"
 #include "core/marathon/engine/volumes/replicas.h"
 #include "core/problems/volumes.h"
 
@@ -19,7 +20,7 @@ constexpr io::Duration kFailedRestoreMemory = std::chrono::hours(1);
 void FindLastBackup(const Call& call, const std::string& volume,
                     const VolumeSeries& series, const RunSpecPtr& lost,
                     client::VolumeRecord& found) {
-  const BackupPlans& plans = call.engine.transfers().plans();
+  const BackupPlans& plans = call.volumes.transfers.plans();
   std::vector<std::string> keys = {volume};
   if (lost) {
     keys = plans.SourcesFor(*lost);
@@ -59,7 +60,7 @@ bool HasJustFailed(const Call& call, const records::Transfer& transfer) {
 
 void FindFailedRestore(const Call& call, const VolumeSeries& series,
                        const RunSpecPtr& lost, client::VolumeRecord& found) {
-  const Transfers& transfers = call.engine.transfers();
+  const Transfers& transfers = call.volumes.transfers;
   for (const auto& [number, each] : transfers.all()) {
     if (each.kind() != each.RESTORE || each.has_new_name() ||
         !each.requested_to().empty() ||
@@ -95,7 +96,7 @@ client::VolumeRecord FindWayBack(const Call& call, const std::string& volume,
   client::VolumeRecord found;
   const std::vector<VolumeSeries> all = SeriesOf(state, volume);
   const auto series = std::ranges::find(all, copy, &VolumeSeries::copy);
-  const records::Transfer* other = call.engine.transfers().UnfinishedOf(
+  const records::Transfer* other = call.volumes.transfers.UnfinishedOf(
       series == all.end() ? FindKeptCopy(state, volume, copy).series
                           : series->id);
   // A scheduled backup gives way.
@@ -103,7 +104,7 @@ client::VolumeRecord FindWayBack(const Call& call, const std::string& volume,
     found.running_transfer_of =
         call.Reads(other->volume()) ? other->volume() : volume;
   if (series == all.end()) {
-    for (const auto& [number, each] : call.engine.transfers().all()) {
+    for (const auto& [number, each] : call.volumes.transfers.all()) {
       if (each.kept_copy().starts_with(copy))
         found.failed_restore_of = HasJustFailed(call, each) ? volume : "";
     }
@@ -111,7 +112,7 @@ client::VolumeRecord FindWayBack(const Call& call, const std::string& volume,
   }
   // A replacement would begin empty, and the others may not have its data.
   const bool stands_alone =
-      !service || !call.engine.transfers().plans().TakesOneReplica(*service);
+      !service || !call.volumes.transfers.plans().TakesOneReplica(*service);
   if (service) {
     const int index = ReplicaOfVolume(*service, volume);
     found.replica = ReplicaName(service->id, index);

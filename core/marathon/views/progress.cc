@@ -179,7 +179,8 @@ const char* QueueCauseOf(const Workload& workload, const Warnings& warnings,
 
 // Where clients reach `route`, or "". A route with TLS also takes plain HTTP,
 // and may have no certificate yet.
-std::string AddressOfRoute(const Engine& engine, const ServiceRoute& route) {
+std::string AddressOfRoute(const Engine& engine, const std::string& floating_ip,
+                           const ServiceRoute& route) {
   const auto first = [](const std::optional<std::string>& list) {
     return list ? list->substr(0, list->find(',')) : "";
   };
@@ -190,20 +191,21 @@ std::string AddressOfRoute(const Engine& engine, const ServiceRoute& route) {
   if (route.bind_address)
     return absl::StrCat(*route.bind_address, ":", port,
                         " on the load balancers");
-  std::string host = engine.floating_address();
+  std::string host = floating_ip;
   if (host.empty() && engine.options().port_beside_balancers != 0)
     host = engine.options().hostname;
   return host.empty() ? absl::StrCat("port ", port, " of the load balancers")
                       : absl::StrCat(host, ":", port);
 }
 
-void PutAddresses(const Engine& engine, const Workload& workload,
-                  const RunSpec& spec, ObjectWriter& out) {
+void PutAddresses(const Engine& engine, const std::string& floating_ip,
+                  const Workload& workload, const RunSpec& spec,
+                  ObjectWriter& out) {
   const std::set<int> ports = engine.AnsweringPorts(workload);
   if (ports.empty() || !UsesBalancers(spec)) return;
   std::vector<std::string> addresses;
   for (const ServiceRoute& route : RoutesOf(spec)) {
-    const std::string address = AddressOfRoute(engine, route);
+    const std::string address = AddressOfRoute(engine, floating_ip, route);
     if (!address.empty() && ports.contains(route.port.container_port))
       addresses.push_back(address);
   }
@@ -212,8 +214,8 @@ void PutAddresses(const Engine& engine, const Workload& workload,
 
 }  // namespace
 
-void WriteSummary(const Engine& engine, const Workload& workload,
-                  io::Instant now, ObjectWriter& out,
+void WriteSummary(const Engine& engine, const std::string& floating_ip,
+                  const Workload& workload, io::Instant now, ObjectWriter& out,
                   const WarningsById& warnings) {
   const auto found = warnings.find(workload.id);
   const Warnings own = found == warnings.end() ? Warnings() : found->second;
@@ -240,7 +242,8 @@ void WriteSummary(const Engine& engine, const Workload& workload,
   PutVerdictOn(engine, workload, out);
   if (workload.queue) out.Put("queueCause", QueueCauseOf(workload, own, now));
   PutCanary(workload, out);
-  if (spec && own.obstacle.empty()) PutAddresses(engine, workload, *spec, out);
+  if (spec && own.obstacle.empty())
+    PutAddresses(engine, floating_ip, workload, *spec, out);
   if (const auto moving =
           std::ranges::count(instances, true, &Instance::evacuating)) {
     out.Put("moving", moving);
@@ -263,9 +266,9 @@ void WriteSummary(const Engine& engine, const Workload& workload,
     out.Put("failureHostSilent", true);
 }
 
-void WriteProgress(const Engine& engine, const Deployment& deployment,
-                   io::Instant now, ObjectWriter& out,
-                   const WarningsById& warnings) {
+void WriteProgress(const Engine& engine, const std::string& floating_ip,
+                   const Deployment& deployment, io::Instant now,
+                   ObjectWriter& out, const WarningsById& warnings) {
   const DeploymentPlan& plan = *deployment.plan;
   out.Put("id", plan.id).Put("version", plan.change->version);
   out.Put("state", "running").PutIfSet("rollbackOf", plan.rollback_of);
@@ -286,7 +289,7 @@ void WriteProgress(const Engine& engine, const Deployment& deployment,
   }
   out.PutEach("actions", actions, [&](const auto& action, ObjectWriter& item) {
     item.Put("action", action.first->Name());
-    WriteSummary(engine, *action.second, now, item, warnings);
+    WriteSummary(engine, floating_ip, *action.second, now, item, warnings);
   });
 }
 

@@ -4,6 +4,8 @@
 #ifndef QUORATE_CORE_MARATHON_VIEWS_PROGRESS_H_
 #define QUORATE_CORE_MARATHON_VIEWS_PROGRESS_H_
 
+#include <string>
+
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/json/object.h"
 #include "core/marathon/views/warnings.h"
@@ -11,13 +13,14 @@
 
 namespace quorate::marathon {
 
-void WriteSummary(const Engine& engine, const Workload& workload,
-                  io::Instant now, ObjectWriter& out,
+// `floating_ip` is the address that the load balancers share, or empty.
+void WriteSummary(const Engine& engine, const std::string& floating_ip,
+                  const Workload& workload, io::Instant now, ObjectWriter& out,
                   const WarningsById& warnings = {});
 
-void WriteProgress(const Engine& engine, const Deployment& deployment,
-                   io::Instant now, ObjectWriter& out,
-                   const WarningsById& warnings = {});
+void WriteProgress(const Engine& engine, const std::string& floating_ip,
+                   const Deployment& deployment, io::Instant now,
+                   ObjectWriter& out, const WarningsById& warnings = {});
 
 void WriteOutcome(const DeploymentOutcome& outcome, ObjectWriter& out);
 

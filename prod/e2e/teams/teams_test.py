@@ -24,12 +24,16 @@ MONITORED = {"GET /v2/quorate/services", "GET /v2/info", "GET /v2/leader",
              "GET /v2/plugins", "PUT /v2/quorate/balancers/{name}",
              "GET /v2/quorate/balancers", "GET /v2/quorate/certificates"}
 STREAMS = {"/ui/events", "/token-hashes", "SUBSCRIBE"}
+MARATHON_ROUTES = ("core/marathon/http/routes.cc",
+                   "core/marathon/http/project_routes.cc",
+                   "core/marathon/http/volume_routes.cc",
+                   "core/marathon/http/ingress_routes.cc")
 
 
-def routes_in(source):
-    text = (RUNFILES / source).read_text()
+def routes_in(*sources):
+    text = "".join((RUNFILES / source).read_text() for source in sources)
     routes = re.findall(r'\{"([A-Z]+)",\s+"(/[^"]*)",', text)
-    assert len(routes) > 15, source
+    assert len(routes) > 15, sources
     return routes
 
 
@@ -77,7 +81,7 @@ class TeamsTest(SharedClusterTest):
             "POST /v2/tasks/delete": {"ids": [task["id"]]},
             "DELETE /v2/pods{id}::instances": [instance],
             "PUT /v2/quorate/balancers/{name}": {"problems": []}}
-        for method, pattern in routes_in("core/marathon/http/routes.cc"):
+        for method, pattern in routes_in(*MARATHON_ROUTES):
             owned = team.app
             if "/groups" in pattern or pattern.endswith("*"):
                 owned = "/" + team.name

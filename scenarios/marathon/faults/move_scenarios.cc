@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/engine/volumes/parts.h"
 #include "core/marathon/marathon.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
@@ -134,10 +135,8 @@ struct MoveSetup {
   // An empty record while Marathon has no leader.
   const MoveRecord& Last() {
     if (group.Leader() == nullptr) return MoveRecord::default_instance();
-    const auto& all = const_cast<marathon::Engine&>(
-                          marathon::EngineOf(*group.Leader()->leader()))
-                          .transfers()
-                          .all();
+    const auto& all =
+        marathon::VolumePartsOf(*group.Leader()->leader()).transfers.all();
     return all.empty() ? MoveRecord::default_instance() : all.rbegin()->second;
   }
 

@@ -14,6 +14,7 @@
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/volumes/parts.h"
 #include "core/marathon/marathon.h"
 #include "core/marathon/storage/keys.h"
 #include "io/guarded_path.h"
@@ -112,6 +113,9 @@ struct NamedSetup {
     return const_cast<marathon::Engine&>(
         marathon::EngineOf(*group.AwaitLeader().leader()));
   }
+  marathon::VolumeParts& parts() {
+    return marathon::VolumePartsOf(*group.AwaitLeader().leader());
+  }
   bool DbSays(const std::string& text) {
     return absl::StrContains(
         engine().WaitReason(*engine().state().FindWorkload("/shop/db")), text);
@@ -127,12 +131,11 @@ struct NamedSetup {
         marathon::EpochSeconds(engine().state().FindVolume(kRows)->created_at));
     first.set_finished_at(first.started_at());
     first.mutable_settings()->set_every_seconds(24h / 1s);
-    engine().transfers().plans().OnBackupEnded(first);
+    parts().transfers.plans().OnBackupEnded(first);
     world.RunFor(10s);
   }
   bool HasSchedule() {
-    return engine().transfers().plans().Of(kRows).settings().every_seconds() >
-           0;
+    return parts().transfers.plans().Of(kRows).settings().every_seconds() > 0;
   }
 
   store::State Backup() {
@@ -369,7 +372,7 @@ SCENARIO(NamedVolumes, AJobFollowsItsVolumeAndWaitsWhileThatIsClosed) {
   s.Deploy(VolumeUser("db"));
   REQUIRE_SOON(!s.Running("dump"), 1min);
   REQUIRE_SOON(s.Running("dump") && s.Running("/shop/db"), 1min);
-  marathon::NamedVolumes& volumes = s.engine().named_volumes();
+  marathon::NamedVolumes& volumes = s.parts().named;
   volumes.Hold(kRows, "it is being moved");
   REQUIRE_SOON(volumes.IsQuiet(kRows), 1min);
   EXPECT_NOW(!world.RunUntil(
@@ -433,12 +436,11 @@ SCENARIO(NamedVolumes, ARestoredMarathonLearnsOfALaterSwitch) {
   const store::State backup = s.Backup();
   const marathon::VolumeCopy* first = s.engine().state().FindVolume(kRows);
   REQUIRE_NOW(first != nullptr);
-  const std::string later =
-      s.engine().named_volumes().AddCopy(kRows, first->agent);
-  s.engine().named_volumes().Hold(kRows, "it is being restored");
+  const std::string later = s.parts().named.AddCopy(kRows, first->agent);
+  s.parts().named.Hold(kRows, "it is being restored");
   world.RunFor(10s);
-  s.engine().named_volumes().Switch(later);
-  s.engine().named_volumes().Release(kRows);
+  s.parts().named.Switch(later);
+  s.parts().named.Release(kRows);
   world.RunFor(10s);
   s.Restore(backup);
   world.RunFor(3min);

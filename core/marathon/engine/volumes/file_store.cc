@@ -134,4 +134,19 @@ void FileStore::Collect() {
     collection_ = context_.clock.RunAfter(kUploadLease, [this] { Collect(); });
 }
 
+std::vector<MissingUpload> FindMissingUploads(const FileStore& files,
+                                              const Change& change) {
+  std::vector<MissingUpload> missing;
+  for (const auto& [id, entry] : change.specs) {
+    if (!entry.after) continue;
+    for (const auto& [digest, path] : UploadsOf(*entry.after)) {
+      if (!files.Has(UploadName(id, digest)) &&
+          !(entry.before && UploadsOf(*entry.before).contains(digest))) {
+        missing.push_back({id, digest, path});
+      }
+    }
+  }
+  return missing;
+}
+
 }  // namespace quorate::marathon

@@ -83,6 +83,16 @@ class FileStore {
   io::Timer collection_;
 };
 
+struct MissingUpload {
+  std::string app_id;
+  std::string digest;
+  std::string path;
+};
+
+// The files that a client must upload between its dry run and its deployment.
+std::vector<MissingUpload> FindMissingUploads(const FileStore& files,
+                                              const Change& change);
+
 }  // namespace quorate::marathon
 
 #endif  // QUORATE_CORE_MARATHON_ENGINE_VOLUMES_FILE_STORE_H_

@@ -1,0 +1,20 @@
+#include "core/marathon/engine/operations/parts.h"
+
+#include <functional>
+
+#include "core/marathon/engine/private_messages.h"
+#include "core/marathon/engine/volumes/parts.h"
+#include "core/wire/evacuation/evacuation.h"
+
+namespace quorate::marathon {
+
+OperationParts::OperationParts(const EngineParts& engine, VolumeParts& volumes)
+    : evacuations(engine.context, engine.calls, engine.maintenance,
+                  volumes.transfers, volumes.written_files),
+      stored(engine.context, engine.maintenance, engine.agents) {
+  engine.messages.FromMaster<wire::EvacuationRequest>(
+      wire::kEvacuation,
+      std::bind_front(&Evacuations::OnRequest, &evacuations));
+}
+
+}  // namespace quorate::marathon
