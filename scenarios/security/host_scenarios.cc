@@ -377,6 +377,33 @@ SCENARIO(Hosts, ARemovalOutlastsItsName) {
   EXPECT_NOW(c.TryJoin(old, c.NewToken(Role::kMaster)).ok());
 }
 
+SCENARIO(Hosts, AReleaseBeforeThePreviousOneIsAProblem) {
+  JoinedCluster c(world);
+  JoinedHost& host = c.Add(Role::kAgent);
+  c.AwaitHealthy();
+  host.LosePower();
+  world.RunFor(5s);
+  const auto report = [&](const std::string& release, bool is_problem) {
+    const http::Request renewal = hosts::JsonPost(
+        "/join/renew", {{"name", json::Value(host.name())},
+                        {"password", json::Value(host.identity->Password())},
+                        {"release", json::Value(release)}});
+    EXPECT_NOW(c.Ask(renewal).status == 200);
+    const http::Response list = c.Ask({.target = "/ui/problems?fresh=true"});
+    EXPECT_NOW(list.status == 200);
+    for (const char* text : {"release_too_old", "stop Quorate on all hosts"})
+      EXPECT_NOW(absl::StrContains(list.body, text) == is_problem);
+  };
+  report("3.5.0", /*is_problem=*/false);
+  report("3.4.1", /*is_problem=*/true);
+  report("", /*is_problem=*/true);
+  host.StartUnits();
+  EXPECT_SOON(host.registered(), 3min);
+  world.RunFor(1min);
+  EXPECT_NOW(!absl::StrContains(
+      c.Ask({.target = "/ui/problems?fresh=true"}).body, "release_too_old"));
+}
+
 // An agent outlives all the masters that it was started with.
 SCENARIO(Hosts, AnAgentFollowsTheMasters) {
   JoinedCluster c(world);
