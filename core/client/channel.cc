@@ -5,7 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/build/release.h"
+#include "core/client/codes.h"
+#include "core/client/quorum.h"
 #include "core/http/url.h"
+#include "core/text/text.h"
 
 namespace quorate::client {
 
@@ -45,6 +49,10 @@ bool MeansUnavailable(int http_status) {
   return http_status >= 502 && http_status <= 504;
 }
 
+bool IsTooOld(const absl::Status& error) {
+  return CodesOf(error).contains(kOldServerCode);
+}
+
 Channel::Channel(Transport transport, Options options)
     : transport_(std::move(transport)), options_(std::move(options)) {
   if (!options_.origins.empty()) origin_ = options_.origins.front();
@@ -68,9 +76,16 @@ void Channel::Send(http::Request request, Retry retry, Done done) {
 }
 
 void Channel::Attempt() {
+  has_sent_ = false;
+  if (connection_ != nullptr &&
+      (release_path_.empty() || checked_.contains(origin_.Address())))
+    return SendRequest();
   if (connection_ != nullptr) {
-    return connection_->Send(request_,
-                             std::bind_front(&Channel::OnResponse, this));
+    http::Request question = {.target = release_path_};
+    if (!options_.authorization.empty())
+      question.headers.Set("Authorization", options_.authorization);
+    return connection_->Send(std::move(question),
+                             std::bind_front(&Channel::OnRelease, this));
   }
   if (options_.locate == nullptr) return Connect();
   options_.locate([this](const absl::StatusOr<Origin>& leader) {
@@ -92,6 +107,30 @@ void Channel::Connect() {
                                 .max_body_bytes = options_.max_body_bytes});
         Attempt();
       });
+}
+
+void Channel::OnRelease(absl::StatusOr<http::Response> response) {
+  if (!response.ok()) return OnUnavailable(std::move(response));
+  const std::string release =
+      As<Build>(json::Parse(response->body).value_or(json::Value()))
+          .quorate_version.value_or("");
+  if (IsReleaseTooOld(release)) {
+    const absl::Status error = absl::FailedPreconditionError(absl::StrCat(
+        "the server at ", origin_.Address(), " runs Quorate ",
+        text::Escaped(release), ", which is too old for this command; 'mesos ",
+        "version --daemons' shows the release of each server. ",
+        UpgradePathAdvice()));
+    return Finish(origin_, WithCodes(error, {kOldServerCode}));
+  }
+  // After a refused login or an outage, the next request asks again.
+  if (response->status != 401 && response->status < 500)
+    checked_.insert(origin_.Address());
+  SendRequest();
+}
+
+void Channel::SendRequest() {
+  has_sent_ = true;
+  connection_->Send(request_, std::bind_front(&Channel::OnResponse, this));
 }
 
 void Channel::OnResponse(absl::StatusOr<http::Response> response) {
@@ -136,7 +175,7 @@ void Channel::OnUnavailable(absl::StatusOr<http::Response> response) {
   // A change may go to the next instance if this one has not got a byte of it,
   // or says that it has found no leader for it.
   const bool may_have_acted =
-      retry_ == Retry::kNever && connection_ != nullptr &&
+      retry_ == Retry::kNever && has_sent_ && connection_ != nullptr &&
       connection_->has_connected() &&
       !(response.ok() && response->headers.Has("X-Quorate-Not-Executed"));
   if (response.ok() ||

@@ -14,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -52,6 +53,9 @@ Transport TransportOver(io::Clock& clock, io::Network& network,
                         io::Duration timeout);
 
 bool MeansUnavailable(int http_status);
+
+// Whether a channel has refused a server for its release.
+bool IsTooOld(const absl::Status& error);
 
 class Channel {
  public:
@@ -92,6 +96,11 @@ class Channel {
   using ReloadLogin = std::function<std::string()>;
   void set_reload_login(ReloadLogin reload) { reload_ = std::move(reload); }
 
+  // Before its first request, each instance is asked for its Build at `path`.
+  // If its release is too old, the result is an error for which IsTooOld holds,
+  // and the request is not sent. A server that names no release is served.
+  void CheckReleaseAt(std::string path) { release_path_ = std::move(path); }
+
   // Where the next request goes, and the position in Options::origins that has
   // led there.
   const Origin& origin() const { return origin_; }
@@ -102,6 +111,8 @@ class Channel {
  private:
   void Attempt();
   void Connect();
+  void OnRelease(absl::StatusOr<http::Response> response);
+  void SendRequest();
   void OnResponse(absl::StatusOr<http::Response> response);
   bool FollowRedirect(const http::Response& response);
   bool RetryWithNewLogin(const http::Response& response);
@@ -111,6 +122,8 @@ class Channel {
   const Transport transport_;
   Options options_;
   ReloadLogin reload_;
+  std::string release_path_;
+  std::set<std::string> checked_;  // The addresses whose release has passed.
   Origin origin_;
   size_t position_ = 0;
   bool has_answered_ = false;
@@ -123,6 +136,7 @@ class Channel {
   Retry retry_ = Retry::kNever;
   Done done_;
   io::Instant deadline_;
+  bool has_sent_ = false;  // It was handed to the present connection.
   size_t failures_ = 0;
   size_t redirects_ = 0;
   std::optional<std::pair<Origin, absl::StatusOr<http::Response>>>

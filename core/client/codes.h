@@ -19,6 +19,9 @@ inline constexpr char kMarathonPortCode[] = "marathon-port";
 inline constexpr char kSharedAliasCode[] = "forbidden-alias";
 inline constexpr char kUdpPrivilegeCode[] = "forbidden-udp-port";
 inline constexpr char kUnknownJobCode[] = "unknown-job";
+// Comes with kUnknownJobCode while a task of the deleted job has not ended.
+inline constexpr char kRunsStoppingCode[] = "runs-stopping";
+inline constexpr char kOldServerCode[] = "old-server";
 inline constexpr char kTlsRequiredCode[] = "tls-required";
 inline constexpr char kTokensUnavailableCode[] = "tokens-unavailable";
 inline constexpr char kUnresolvedMasterCode[] = "unresolved-master";
@@ -26,7 +29,7 @@ inline constexpr char kUnresolvedMasterCode[] = "unresolved-master";
 // Adds to the codes of `error`. OK stays as it is.
 absl::Status WithCodes(absl::Status error, std::set<std::string> codes);
 
-// Empty for a refusal of 3.3 or earlier.
+// Empty for a refusal of the original Mesos, Marathon or Chronos.
 std::set<std::string> CodesOf(const absl::Status& error);
 
 // They travel in a header, because strict clients reject unknown keys. An error

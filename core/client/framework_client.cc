@@ -75,6 +75,7 @@ absl::StatusOr<json::Value> Interpret(
     const Service& service, const Origin& server,
     const absl::StatusOr<http::Response>& response, bool as_text) {
   const std::string flag = "--" + absl::AsciiStrToLower(service.name);
+  if (IsTooOld(response.status())) return response.status();
   if (!response.ok()) {
     return absl::UnavailableError(
         absl::StrCat("no answer from ", service.name, " at ", server.Address(),
@@ -155,6 +156,12 @@ void FrameworkClient::Open(std::vector<io::Endpoint> servers) {
                      std::max(options.connect_timeout, transport_.timeout / 6));
   channel_.emplace(transport_, std::move(options));
   channel_->set_reload_login(reload_);
+  channel_->CheckReleaseAt(release_path_);
+}
+
+void FrameworkClient::CheckReleases() {
+  release_path_ = "/quorate/version";
+  channel_->CheckReleaseAt(release_path_);
 }
 
 void FrameworkClient::Exchange(http::Request request, Channel::Retry retry,

@@ -60,6 +60,9 @@ class FrameworkClient {
     channel_->set_reload_login(reload_);
   }
 
+  // Refuses each instance whose release is too old, with FailedPrecondition.
+  void CheckReleases();
+
   // After a request without any response, `relocate` is asked where the service
   // is now; an empty list means that this is unknown. If the service has moved,
   // a read is repeated there, and later requests go there. `relocate` must not
@@ -82,6 +85,7 @@ class FrameworkClient {
   std::optional<Channel> channel_;  // Leads to `servers_`.
   Channel::ReloadLogin reload_;
   std::function<void(OnRelocated)> relocate_;
+  std::string release_path_;
   uint64_t exchanges_ = 0;
   std::vector<std::string> warnings_;
 };
@@ -90,14 +94,5 @@ class FrameworkClient {
 std::string IdPath(absl::string_view id);
 
 }  // namespace quorate::client
-
-// The released names.
-namespace quorate::marathon::client {
-using Client [[deprecated]] = quorate::client::FrameworkClient;
-using quorate::client::IdPath;
-using quorate::client::kChronos;
-using quorate::client::kMarathon;
-using quorate::client::Service;
-}  // namespace quorate::marathon::client
 
 #endif  // QUORATE_CORE_CLIENT_FRAMEWORK_CLIENT_H_

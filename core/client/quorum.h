@@ -82,7 +82,7 @@ struct ReplicaList {
   void Read(const Field& in);
 };
 
-// /version or /quorate/version. Older releases report only a part of it.
+// /version or /quorate/version. The original Mesos reports only a part of it.
 struct Build {
   static constexpr char kSubject[] = "the daemon's version";
 

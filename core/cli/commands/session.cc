@@ -268,6 +268,7 @@ LeaderClient& Session::leader() {
     leader_.emplace(*environment_,
                     LeaderClient::Options{Check(LocateMasters()), timeout(),
                                           authorization_});
+    if (checks_releases_) leader_->CheckReleases();
     leader_->set_reload_login([this] {
       return authorization_ =
                  shell_.Authorization(credential_).value_or(authorization_);
@@ -337,6 +338,7 @@ absl::Status Session::Open(Framework& framework, const std::string& addresses) {
       (framework.uses_https ? https_environment_ : environment_)->network(),
       std::move(endpoints), framework_timeout(), authorization_,
       framework.service);
+  if (checks_releases_) framework.client->CheckReleases();
   framework.client->set_reload_login([this] {
     return authorization_ =
                shell_.Authorization(credential_).value_or(authorization_);
@@ -445,6 +447,7 @@ void Session::FollowMoves(Framework& framework) {
 Session::Client& Session::Require(Framework& framework,
                                   const std::string& named) {
   if (Find(framework, named) != nullptr) return *framework.client;
+  if (client::IsTooOld(search_error_)) FailWith(search_error_);
   if (client::HttpStatusOf(search_error_) == 401 &&
       (servers_.chosen || servers_.master_is_named))
     FailWith(search_error_);

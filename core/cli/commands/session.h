@@ -95,6 +95,9 @@ class Session {
   bool json() const { return json_; }
   // Precedes Parse.
   void set_default_timeout(io::Duration time) { timeout_ = time; }
+  // Precedes the first request. Otherwise a server whose release is too old
+  // gets no request.
+  void AcceptAnyRelease() { checks_releases_ = false; }
   // Replaces the built-in times below, and does not count for has_timeout.
   void set_fallback_timeout(io::Duration time) { fallback_timeout_ = time; }
   // True if --timeout or set_default_timeout has chosen the time.
@@ -283,6 +286,7 @@ class Session {
   std::optional<flags::Duration> timeout_;
   std::optional<io::Duration> fallback_timeout_;
   bool json_ = false;
+  bool checks_releases_ = true;
   bool output_is_reserved_ = false;
   size_t live_rows_ = 0;
   std::string authorization_;

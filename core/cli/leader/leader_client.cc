@@ -54,7 +54,8 @@ void LeaderClient::Send(http::Request request, OnBody done) {
       std::move(request), client::Channel::Retry::kNever,
       [done = std::move(done)](const client::Origin& from,
                                absl::StatusOr<http::Response> response) {
-        if (from.host.empty()) return done(response.status());
+        if (from.host.empty() || client::IsTooOld(response.status()))
+          return done(response.status());
         if (response.ok() && response->status / 100 == 2)
           return done(std::move(response->body));
         done(client::WithCause(ErrorOfMaster(from, response), response));

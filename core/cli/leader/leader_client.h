@@ -43,6 +43,9 @@ class LeaderClient {
     channel_.set_reload_login(std::move(reload));
   }
 
+  // Refuses a leader whose release is too old, with FailedPrecondition.
+  void CheckReleases() { channel_.CheckReleaseAt("/version"); }
+
  private:
   using OnLocated = client::Channel::OnLocated;
 

@@ -24,7 +24,6 @@
 #include "core/http/client.h"
 #include "core/http/url.h"
 #include "io/status_macros.h"
-#include "prod/cmd/mesos/cluster_commands.h"
 #include "prod/options/common.h"
 
 namespace quorate::prod {
@@ -247,6 +246,7 @@ void ShowVersion(Session& session) {
   std::optional<std::string> replica_credential;
   session.AddFlag(&all, "all");
   session.AddFlag(&replica_credential, "replica_credential");
+  session.AcceptAnyRelease();
   session.Parse({kVersionUsage});
 
   const std::vector<cli::StatusReport> masters = AskMastersForVersions(session);
