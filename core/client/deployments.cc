@@ -70,7 +70,7 @@ void Change::Read(const Field& in) {
   in.RequiredIf(resident, "change", kind);
   in.Optional("fields", fields);
   in.Optional("warnings", warnings);
-  if (!in.Has("warnings")) in.Optional("warning", obstacle);
+  in.Optional("deletesJob", deletes_job);
 }
 
 void StepAction::Read(const Field& in) {

@@ -70,7 +70,6 @@ struct AppSummary {
   std::vector<std::string> answers_at = {};
   // The instances that count as healthy only because their image has no check.
   int64_t unchecked = 0;
-  // Releases up to 3.3 have none of the remaining fields.
   std::optional<ServiceVerdict> verdict = {};
   std::vector<std::string> codes = {};  // One for each of `warnings`.
   std::string queue_cause = {};
@@ -114,12 +113,12 @@ struct Change {
   // "create", "delete", "restart", "scale", ...
   std::string kind;
   bool resident = false;
-  // How long its volumes are kept after a deletion. Earlier releases keep none.
+  // How long its volumes are kept after a deletion.
   int64_t volume_retention_seconds = 0;
   std::vector<FieldChange> fields;
   std::vector<std::string> warnings;
-  // Set by an earlier release, which has no `warnings`.
-  std::string obstacle;
+  // It ends the job of a scheduled service. Release 3.5 does not say.
+  bool deletes_job = false;
 
   bool DestroysVolumes() const {
     return resident && kind == "delete" && volume_retention_seconds == 0;

@@ -11,6 +11,7 @@
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/marathon.h"
 #include "scenarios/scenario.h"
+#include "sim/haproxy/https_model.h"
 #include "sim/stack/kiosk.h"
 #include "sim/stack/stack_swarm.h"
 #include "sim/volume_tasks/volume_tasks.h"
@@ -20,7 +21,9 @@ namespace {
 
 struct CommandSite {
   CommandSite(sim::World& world, int master_hosts)
-      : plan(sim::stack::CalmStackPlan(3, master_hosts)), stack(world, plan) {
+      : CommandSite(world, sim::stack::CalmStackPlan(3, master_hosts)) {}
+  CommandSite(sim::World& world, const sim::Plan& chosen)
+      : plan(chosen), stack(world, plan) {
     stack.instances.on_started = stack.instances.on_ended = [](const auto&) {};
   }
 
@@ -294,65 +297,6 @@ SCENARIO(Commands, AChangePassesAStalledServer) {
   EXPECT_NOW(s.Does("volume restore --lost"));
 }
 
-// A database with a step, and a seed, whose translations differ in 3.2.
-struct TwoReleases : CommandSite {
-  using Edits = std::vector<std::pair<std::string, std::string>>;
-
-  explicit TwoReleases(sim::World& world) : CommandSite(world, 1) {
-    stack.mesos.files["/kiosk/init.sql"] = "create";
-    stack.instances.on_started = [this](const auto&) { ++starts; };
-  }
-
-  // Both return the number of containers that start, or -1 for an error.
-  int Today(const std::string& edit) {
-    const std::string keys = absl::StrCat(
-        "environment: [EDIT=", edit, "], volumes: ['./init.sql:/init.sql']");
-    starts = 0;
-    const sim::stack::Exit exit = kiosk.Deploy(
-        kiosk.Service("seed", "true", keys) +
-        kiosk.Service(
-            "db", kiosk.kForever,
-            keys +
-                ", stdin_open: true, pre_start: [{image: registry.test/kiosk, "
-                "command: /bin/sh -c true}], "
-                "depends_on: {seed: {condition: "
-                "service_completed_successfully}}"));
-    return exit.status.ok() ? starts : -1;
-  }
-  // Sends the deployed services as the command of 3.2 does, after `edits`.
-  int As32(Edits edits = {}) {
-    edits.insert(edits.end(), {{R"("RW")", R"("RO")"},
-                               {R"(,{"key":"interactive","value":"true"})", ""},
-                               {R"({"key":"interactive","value":"true"},)", ""},
-                               {R"({"key":"interactive","value":"true"})", ""},
-                               {R"(_STEPS":")", R"(_STEPS":"0)"}});
-    stack.mesos.login = sim::stack::LoginOf("admin");
-    const std::string apps =
-        json::ToText(stack.mesos.Marathon({.target = "/v2/groups/kiosk"})
-                         .value_or(json::Value())["apps"]);
-    starts = 0;
-    answer = stack.mesos
-                 .Marathon({.method = "PUT",
-                            .target = "/v2/quorate/projects/kiosk",
-                            .headers = {{"User-Agent", "mesos"}},
-                            .body = R"({"services":)" +
-                                    absl::StrReplaceAll(apps, edits) + "}"})
-                 .status();
-    stack.world.RunFor(1min);
-    return answer.ok() ? starts : -1;
-  }
-  void RestartMarathon() {
-    for (sim::Node* node : stack.product.marathon.instances()) {
-      node->Kill();
-      node->Restart();
-    }
-    stack.world.RunFor(90s);
-  }
-
-  int starts = 0;
-  absl::Status answer;
-};
-
 SCENARIO(Commands, ARollbackToAnEqualVersionMovesTheHistory) {
   CommandSite s(world, 1);
   const std::string web = s.kiosk.Service("web", s.kiosk.kForever, "");
@@ -362,14 +306,6 @@ SCENARIO(Commands, ARollbackToAnEqualVersionMovesTheHistory) {
   REQUIRE_NOW(s.Does("delete kiosk/api"));
   REQUIRE_NOW(s.Does("rollback kiosk 1"));
   EXPECT_NOW(s.kiosk.Says("rollback kiosk", "no earlier"));
-}
-
-SCENARIO(Commands, TheFirstEditAfterAnotherReleaseIsApplied) {
-  TwoReleases s(world);
-  REQUIRE_NOW(s.Today("edit1") == 3);
-  EXPECT_NOW(s.As32() == 3);  // The user may have added ":ro".
-  EXPECT_NOW(s.Today("edit1") == 3);
-  EXPECT_NOW(s.Today("edit1") == 0);
 }
 
 SCENARIO(Commands, TheNameOfASecretIsKeyedUnlessItsValueIsStored) {
@@ -386,7 +322,7 @@ SCENARIO(Commands, TheNameOfASecretIsKeyedUnlessItsValueIsStored) {
   const auto guess = [&](const std::string& value) {
     s.stack.mesos.files["/kiosk/key"] = value;
     return "kiosk/key." +
-           absl::BytesToHexString(auth::DeriveKeys(value, "kiosk/key.", 65536)
+           absl::BytesToHexString(crypto::DeriveKeys(value, "kiosk/key.", 65536)
                                       .stored_key.substr(0, 4));
   };
   const std::string horse = guess("horse");
@@ -407,15 +343,86 @@ SCENARIO(Commands, TheNameOfASecretIsKeyedUnlessItsValueIsStored) {
   EXPECT_NOW(s.kiosk.Says("show kiosk/web --json", battery));
 }
 
-SCENARIO(Commands, AnOlderCommandCannotTurnAJobIntoAService) {
-  TwoReleases s(world);
-  REQUIRE_NOW(s.Deploys("x-schedule: '0 3 1 * *'"));
-  s.RestartMarathon();
-  EXPECT_NOW(s.As32({{"QUORATE_SCHEDULE", "a"}, {"QUORATE_MODE", "b"}}) == -1);
-  EXPECT_NOW(client::CodesOf(s.answer).contains("old-client"));
-  EXPECT_NOW(absl::StrContains(s.answer.message(), "web uses x-schedule"));
+// Sends the deployed services back as a `mesos` command does, after `edits`.
+absl::Status Redeploy(
+    sim::stack::Stack& stack, const std::string& query,
+    const std::vector<std::pair<std::string, std::string>>& edits) {
+  stack.mesos.login = sim::stack::LoginOf("admin");
+  const std::string apps =
+      json::ToText(stack.mesos.Marathon({.target = "/v2/groups/kiosk"})
+                       .value_or(json::Value())["apps"]);
+  return stack.mesos
+      .Marathon(
+          {.method = "PUT",
+           .target = "/v2/quorate/projects/kiosk" + query,
+           .headers = {{"User-Agent", "mesos"}},
+           .body = R"({"services":)" + absl::StrReplaceAll(apps, edits) + "}"})
+      .status();
+}
+
+SCENARIO(Commands, OneThatNamesNoTranslationIsRefused) {
+  CommandSite s(world, 1);
   REQUIRE_NOW(s.Deploys("environment: [EDIT=edit1]"));
-  EXPECT_NOW(s.As32({{"edit1", "edit2"}}) == 1);
+  const absl::Status refusal = Redeploy(s.stack, "", {{"edit1", "edit2"}});
+  EXPECT_NOW(client::CodesOf(refusal).contains("old-client"));
+  EXPECT_NOW(absl::StrContains(refusal.message(), "Quorate 3.5 or later"));
+  EXPECT_NOW(s.kiosk.Says("show kiosk/web --json", "edit1"));
+  EXPECT_NOW(Redeploy(s.stack, "?translation=3.3", {{"edit1", "edit2"}}).ok());
+  EXPECT_NOW(s.kiosk.Says("show kiosk/web --json", "edit2"));
+}
+
+SCENARIO(Commands, RemovingARestartPolicyTakesEffect) {
+  CommandSite s(world, 1);
+  REQUIRE_NOW(s.Deploys("restart: always, deploy: {replicas: 1}"));
+  EXPECT_NOW(!s.kiosk.Says("show kiosk/web --json", "on-failure"));
+  for (sim::Node* node : s.stack.product.marathon.instances()) {
+    node->Kill();
+    node->Restart();
+  }
+  world.RunFor(90s);
+  REQUIRE_NOW(s.Deploys("deploy: {replicas: 1}"));
+  EXPECT_NOW(s.kiosk.Says("show kiosk/web --json", "on-failure"));
+}
+
+SCENARIO(Commands, ANewSiteNeedsItsCertificate) {
+  sim::Plan plan = sim::stack::CalmStackPlan(1, 1);
+  REQUIRE_NOW(plan.Set("https", 1).ok());
+  CommandSite s(world, plan);
+  sim::stack::Product& product = s.stack.product;
+  const auto fails_with = [](const sim::stack::Exit& exit, const char* cause) {
+    return exit.code == 3 && absl::StrContains(exit.output, cause);
+  };
+  const auto deploy = [&](const std::string& hosts, bool redirects = true) {
+    return s.kiosk.Deploy(s.kiosk.Service(
+        "web", s.kiosk.kForever,
+        absl::StrCat(
+            "expose: [80], labels: {HAPROXY_0_VHOST: '", hosts,
+            "', HAPROXY_0_ACME: 'true', HAPROXY_0_REDIRECT_TO_HTTPS: '",
+            redirects ? "true" : "false", "'}")));
+  };
+  EXPECT_NOW(deploy("plain.test", /*redirects=*/false).status.ok());
+  EXPECT_NOW(fails_with(deploy("a.test"), "mesos https enable"));
+  EXPECT_NOW(s.kiosk.Only("web") != nullptr);
+
+  product.acme.on_order = [&](const std::string& name, const std::string&) {
+    return marathon::IssuedCertificate{name, world.wall_now(),
+                                       world.wall_now() + 24h};
+  };
+  s.stack.mesos.login = sim::stack::LoginOf("admin");
+  REQUIRE_NOW(s.stack.mesos
+                  .Marathon({.method = "PUT",
+                             .target = "/v2/quorate/acme",
+                             .body = R"({"server": "https://acme.test",
+                                         "email": "a@b.test"})"})
+                  .ok());
+  // The name a.test has no address, but this deployment does not add it.
+  product.cluster.network().SetName("b.test", product.balancer.ip());
+  EXPECT_NOW(deploy("a.test,b.test").status.ok());
+  EXPECT_NOW(product.balancer.https->certificates.contains("b.test"));
+
+  EXPECT_NOW(fails_with(deploy("a.test,b.test,c.test"), "DNS record"));
+  product.cluster.network().SetName("c.test", product.balancer.ip());
+  EXPECT_SOON(product.balancer.https->certificates.contains("c.test"), 3min);
 }
 
 SCENARIO(Commands, ADryRunOrARefusalStoresNoSecret) {
@@ -454,7 +461,7 @@ SCENARIO(Commands, AMistypedExtensionGetsANoteThatPassesStrict) {
 }
 
 SCENARIO(Commands, RefusalsAndWarningsHaveCodes) {
-  TwoReleases s(world);
+  CommandSite s(world, 1);
   const std::string keys = "volumes: ['db:/data']";
   const std::string plan = s.kiosk
                                .Deploy(s.kiosk.Service("a", "true", keys) +
@@ -465,10 +472,9 @@ SCENARIO(Commands, RefusalsAndWarningsHaveCodes) {
   EXPECT_NOW(absl::StrContains(plan, R"("codes":["two-writers"])"));
   EXPECT_NOW(absl::StrContains(plan, R"("code":"new-volume")"));
   REQUIRE_NOW(s.Deploys("healthcheck: {test: 'true', x-restart: false}"));
-  s.As32(
-      {{R"(Failures":0)", R"(Failures":3)"}, {R"(Factor":)", R"(Factor":-)"}});
-  for (const char* code : {"invalid", "old-client"})
-    EXPECT_NOW(client::CodesOf(s.answer).contains(code));
+  const absl::Status refusal =
+      Redeploy(s.stack, "?translation=3.3", {{R"(Factor":)", R"(Factor":-)"}});
+  EXPECT_NOW(client::CodesOf(refusal).contains("invalid"));
   const auto job = s.stack.mesos.Chronos({.target = "/v1/scheduler/job/none"});
   EXPECT_NOW(client::CodesOf(job.status()).contains(client::kUnknownJobCode));
   const auto app = s.stack.mesos.Marathon({.target = "/v2/apps/none"});

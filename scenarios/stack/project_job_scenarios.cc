@@ -142,5 +142,50 @@ SCENARIO(ProjectJobs, WaitForThePromotionOfCanaries) {
   s.Runs("2");
 }
 
+// The run ends only after its grace period. YAML halves the quotes.
+constexpr char kStubbornRun[] = "trap '''' TERM; sleep 1000";
+
+SCENARIO(Commands, TheDeletionOfAJobAwaitsItsRun) {
+  NightlySite s(world);
+  s.stack.mesos.files["/job.json"] =
+      R"({"name": "kiosk-bill", "command": "trap '' TERM; sleep 1000",
+          "schedule": "R/2999-01-01T00:00:00Z/P1D"})";
+  const auto runs = [&] {
+    return !s.stack.instances.Running("kiosk-bill").empty();
+  };
+  for (const bool has_limit : {false, true}) {
+    s.Check(s.kiosk.Run("deploy /job.json"));
+    s.Check(s.kiosk.Run("run job:kiosk-bill --detach"));
+    EXPECT_SOON(runs(), 1min);
+    world.RunFor(2s);
+    const sim::stack::Exit exit = s.kiosk.Run(absl::StrCat(
+        "delete job:kiosk-bill", has_limit ? " --wait=300ms" : ""));
+    EXPECT_NOW(exit.code == (has_limit ? 3 : 0));
+    EXPECT_NOW(absl::StrContains(exit.output, "has not ended yet"));
+    EXPECT_NOW(runs() == has_limit);
+  }
+}
+
+SCENARIO(ProjectJobs, HaveEndedWhenTheirServiceIsDeleted) {
+  NightlySite s(world);
+  const std::string web = s.kiosk.Service("web", "sleep 1000000", "init: true");
+  const std::string nightly =
+      s.kiosk.Service("nightly", kStubbornRun,
+                      "x-schedule: '0 3 1 1 *', stop_grace_period: 40s");
+  const auto runs = [&] {
+    return !s.stack.instances.Running("nightly@kiosk").empty();
+  };
+  for (const std::string way :
+       {"delete /kiosk/nightly", "down kiosk", "delete --group kiosk", ""}) {
+    s.Check(s.kiosk.Deploy(web + nightly));
+    s.Check(s.kiosk.Run("run job:nightly@kiosk --detach"));
+    EXPECT_SOON(runs(), 1min);
+    world.RunFor(2s);
+    s.Check(way.empty() ? s.kiosk.Deploy(web, "--remove-orphans")
+                        : s.kiosk.Run(way));
+    EXPECT_NOW(!runs());
+  }
+}
+
 }  // namespace
 }  // namespace quorate::scenarios

@@ -17,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/base/logging.h"
 #include "core/chronos/http/authorization.h"
@@ -34,11 +35,20 @@
 namespace quorate::chronos {
 namespace {
 
-// The commands of 3.3 and earlier search for the last two words.
 absl::Status NoSuchJobError(absl::string_view name) {
   return client::WithCodes(
       absl::NotFoundError(absl::StrCat("Job ", Quoted(name), " not found")),
       {client::kUnknownJobCode});
+}
+
+// Whether a task of the deleted job `name` has not ended. Its id has the form
+// "ct:TIME:ATTEMPT:NAME:ARGUMENTS".
+bool HasOrphanOf(const JobTable& table, absl::string_view name) {
+  return std::ranges::any_of(table.orphans(), [&](const auto& orphan) {
+    const std::vector<absl::string_view> parts =
+        absl::StrSplit(orphan.first, ':');
+    return parts.size() > 3 && parts[3] == name;
+  });
 }
 
 // An error is the caller's fault and becomes a 400, as in the original, or
@@ -191,8 +201,6 @@ Result PutJobIfJson(const ApiCall& call, bool dependent) {
 Result PutScheduled(const ApiCall& call) { return PutJobIfJson(call, false); }
 Result PutDependent(const ApiCall& call) { return PutJobIfJson(call, true); }
 
-// This has its own route, because an earlier release would ignore a query
-// parameter and store the job.
 Result CompareJob(const ApiCall& call) {
   ASSIGN_OR_RETURN(const JobDefinition posted,
                    ReadJob(call.request.body, call.defaults, call.now));
@@ -449,6 +457,8 @@ http::Response Dispatch(absl::string_view path, ApiCall call) {
     absl::Status status = call.caller.Check(route.need, call.segment);
     if (status.ok() && names_job && call.job == nullptr) {
       status = NoSuchJobError(*segment);
+      if (HasOrphanOf(call.engine.table(), *segment))
+        status = client::WithCodes(status, {client::kRunsStoppingCode});
     }
     if (status.ok()) return ResponseOf(route.handle(call));
     // A later route may still match: /job/stat/runs for a job named "stat".

@@ -12,11 +12,11 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/cli/commands/compose_lookups.h"
+#include "core/cli/commands/deleted_jobs.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/follow_command.h"
 #include "core/cli/commands/host_names.h"
 #include "core/cli/commands/names.h"
-#include "core/cli/commands/older_marathon.h"
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/commands/project_commands.h"
 #include "core/cli/commands/replica_commands.h"
@@ -78,9 +78,9 @@ directory.
 constexpr char kDeleteUsage[] = R"(usage: mesos delete [flags] NAME
 example: mesos delete shop/worker
 
-Deletes a service or a job, and ends its instances. Named volumes stay, and
-persistent ones are kept for a time; see 'mesos volume restore --help'. A job
-that is the parent of others needs --force.
+Deletes a service or a job, and waits until its instances or runs have ended.
+Named volumes stay, and persistent ones are kept for a time; see 'mesos volume
+restore --help'. A job that is the parent of others needs --force.
 
   --group           NAME is a project or a group; deletes all its services
 )";
@@ -253,62 +253,42 @@ void AwaitEndOfRuns(Session& session, const Workload& job, uint64_t last,
                          "; its schedule stays")});
 }
 
-struct RunRequest {
-  std::string id;
-  uint64_t previous = 0;  // The number of the job's newest run before it.
-};
-
-RunRequest QueueRun(Session& session, const Workload& job,
-                    const std::string& arguments) {
+// Returns the id of the request.
+std::string QueueRun(Session& session, const Workload& job,
+                     const std::string& arguments) {
   const std::string id = session.environment().random().Uuid();
   const http::Request request{
       .method = "PUT",
       .target = job.Path() + "?arguments=" + http::PercentEncode(arguments),
       .headers = {{"Quorate-Request-Id", id}}};
-  const auto before = session.Check(FetchRuns(session, job));
-  auto queued = session.Chronos(request);
-  // Chronos up to 3.3 would start a second run, and a failover may lead to one.
-  bool may_repeat = before.source["keepsRequestIds"].AsBool();
-  const io::Instant deadline = session.clock().Now() + Deployer::kMaxOutage;
-  while (absl::IsUnavailable(queued.status())) {
-    if (!may_repeat || session.clock().Now() >= deadline) {
-      session.Because({client::kUnavailableCode})
-          .Fail(absl::StrCat(
-              queued.status().message(),
-              "; the run may be queued, so check with ",
-              problems::Advice(problems::Remedy::kExplainApp, job.FullName()),
-              " before you repeat it"));
-    }
-    session.Sleep(std::chrono::seconds(1));
-    const auto runs = FetchRuns(session, job);
-    if (absl::IsUnavailable(runs.status())) continue;
-    may_repeat = runs.ok() && runs->source["keepsRequestIds"].AsBool();
-    if (may_repeat) queued = session.Chronos(request);
+  // Chronos recognizes a repeated request by its id.
+  const auto queued = ThroughFailover(
+      session, [&] { return session.Chronos(request); }, Deployer::kMaxOutage);
+  if (absl::IsUnavailable(queued.status())) {
+    session.Because({client::kUnavailableCode})
+        .Fail(absl::StrCat(
+            queued.status().message(),
+            "; the run may be queued, so check with ",
+            problems::Advice(problems::Remedy::kExplainApp, job.FullName()),
+            " before you repeat it"));
   }
   session.Check(queued);
-  return {id, before.runs.empty() ? 0 : before.runs.front().number};
+  return id;
 }
 
-// Chronos up to 3.3 shows no ids, so there it is the next manual run.
 client::Run FetchOwnRun(Session& session, const Workload& job,
-                        const RunRequest& request) {
+                        const std::string& request) {
   const auto history = session.Check(
       ThroughFailover(session, [&] { return FetchRuns(session, job); }));
-  const client::Run* found = nullptr;
   for (const client::Run& run : history.runs) {
-    const absl::string_view id = run.source["requestId"].AsString();
-    if (id == request.id) return run;
-    if (id.empty() && run.number > request.previous && run.trigger == "manual")
-      found = &run;
+    if (run.source["requestId"].AsString() == request) return run;
   }
-  if (found == nullptr)
-    session.Because({client::kUnavailableCode})
-        .Fail("the run is not in the job's history");
-  return *found;
+  session.Because({client::kUnavailableCode})
+      .Fail("the run is not in the job's history");
 }
 
 client::Run AwaitRun(Session& session, const Workload& job,
-                     const RunRequest& request) {
+                     const std::string& request) {
   std::string last_line;
   for (;; session.Sleep(Deployer::kPollInterval)) {
     client::Run run = FetchOwnRun(session, job, request);
@@ -516,7 +496,11 @@ void Delete(Session& session) {
       {.method = "DELETE",
        .target = workload.Path() +
                  (flags.options().force ? "?force=true" : "?force=false")}));
-  ExitWith(session, {.message = absl::StrCat("job ", workload.id, " deleted")});
+  DeployResult result = {.message =
+                             absl::StrCat("job ", workload.id, " deleted")};
+  AwaitEndOfDeletedJobs(session, {workload.id}, flags.options(),
+                        session.clock().Now(), result);
+  ExitWith(session, result);
 }
 
 void Rollback(Session& session) {
@@ -538,8 +522,6 @@ void Rollback(Session& session) {
       {.target = version.empty()
                      ? target
                      : target + "?version=" + http::PercentEncode(version)});
-  if (absl::IsNotFound(answer.status()) && !is_project)
-    RollBackAsClient(session, app, version, flags.options());
   auto choice = session.Check(answer);
   const std::string project_id(is_project ? app.id
                                           : marathon::ParentId(app.id));
@@ -584,7 +566,7 @@ void RunJob(Session& session) {
                   problems::Advice(problems::Remedy::kRunService, name) +
                   " runs the service"));
   const Workload job = FindJob(session, name);
-  const RunRequest request = QueueRun(session, job, arguments);
+  const std::string request = QueueRun(session, job, arguments);
   if (detach) {
     return session.Show(FetchOwnRun(session, job, request).source,
                         {absl::StrCat("job ", job.id, ": queued")});

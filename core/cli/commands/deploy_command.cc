@@ -16,17 +16,17 @@
 #include "absl/strings/strip.h"
 #include "core/cli/commands/compose_deploy.h"
 #include "core/cli/commands/compose_lookups.h"
+#include "core/cli/commands/deleted_jobs.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/local_files.h"
 #include "core/cli/commands/names.h"
-#include "core/cli/commands/older_marathon.h"
+#include "core/cli/commands/new_sites.h"
 #include "core/cli/commands/project_commands.h"
 #include "core/cli/definitions/definitions.h"
 #include "core/cli/deploy/lines.h"
 #include "core/cli/setup/encoding.h"
 #include "core/cli/table.h"
 #include "core/client/causes.h"
-#include "core/client/codes.h"
 #include "core/client/credentials.h"
 #include "core/client/jobs.h"
 #include "core/client/refusal.h"
@@ -47,6 +47,9 @@ compose.yaml stands for that and its compose.override.yaml.
 The command succeeds once the new instances have stayed up. If one fails, it
 returns to the old version and exits with 3. A service that stops first, such as
 one that writes to a volume, is down until one of the two versions runs.
+
+A new site that redirects to HTTPS needs its certificate. If that takes longer
+than a minute or --wait, the command exits with 3, and the deployment stays.
 
   --strict          refuses a file with a key or value that would be ignored
   --keep-instances  existing services keep their numbers of instances
@@ -167,12 +170,6 @@ std::vector<std::string> ParseDeployPaths(Session& session,
   return paths;
 }
 
-// Like the original, Chronos answers 400 for a job that it does not have.
-bool IsUnknownJob(const absl::Status& error) {
-  return absl::IsNotFound(error) ||
-         IsRefusedFor(error, client::kUnknownJobCode);
-}
-
 // Chronos checks a new job, and then answers that it has none to compare.
 std::string PreviewJob(Session& session, const Definition& job, bool exists) {
   const auto change =
@@ -182,9 +179,8 @@ std::string PreviewJob(Session& session, const Definition& job, bool exists) {
   std::string text = (exists ? "replace job " : "create job ") + job.name;
   const auto status = client::HttpStatusOf(change.status());
   if (IsUnknownJob(change.status()) || status == 405 || status == 501)
-    return !exists
-               ? text
-               : text + " (this Chronos is too old to compare the definitions)";
+    return !exists ? text
+                   : text + " (this Chronos cannot compare the definitions)";
   if (!change.ok()) {
     session.Because(client::CausesOf(change.status()))
         .Fail(absl::StrCat(job.file, ": job ", job.name, ": ",
@@ -300,8 +296,8 @@ void CheckAllParts(Session& session, const DeployPlan& plan,
   }
 }
 
-// Marathon has no verdict on a taken port if it is of release 3.3 or earlier,
-// or while the service is stopped, held at its canaries or has a worse problem.
+// Marathon has no verdict on a taken port while the service is stopped, held
+// at its canaries or has a worse problem.
 bool HasLostPort(const client::AppSummary& app, io::Duration waited) {
   constexpr io::Duration kMaxWaitWithoutVerdict = std::chrono::seconds(15);
   return app.verdict && app.verdict->cause == "port_taken"
@@ -317,8 +313,7 @@ std::string AwaitPublishedPorts(Session& session, const DefinitionFile& project,
   // The first summaries may be from before Marathon has renewed its deadline.
   for (bool is_first = true;; is_first = false) {
     bool waits = false;
-    for (client::AppSummary& app : apps) {
-      DeriveTakenPort(app);
+    for (const client::AppSummary& app : apps) {
       const size_t warning =
           std::ranges::find(app.codes, "port-taken") - app.codes.begin();
       if (warning >= app.warnings.size() ||
@@ -339,7 +334,7 @@ std::string AwaitPublishedPorts(Session& session, const DefinitionFile& project,
 
 // A deployment that changes no service submits nothing, but its files and its
 // commit may be new. This request also renews the deadlines of the verdicts.
-// The body has no files if Marathon keeps none.
+// The body has no files if they are too large.
 void StoreUnchangedProject(Session& session, const DefinitionFile& project) {
   if (!session.Check(json::Parse(project.body))["files"].is_array()) return;
   const auto stored =
@@ -351,19 +346,11 @@ void StoreUnchangedProject(Session& session, const DefinitionFile& project) {
                               stored.status().message()));
 }
 
-// Whether a deployment that the command has left as successful still runs, and
-// so waits at its canaries.
-bool AwaitsItsPromotion(Session& session, const std::string& deployment_id) {
-  if (deployment_id.empty()) return false;
-  const auto progress = session.AskMarathon<client::DeploymentProgress>(
-      {.target = "/v2/quorate/deployments/" + deployment_id});
-  return progress.ok() && progress->is_running();
-}
-
 [[noreturn]] void DeployProject(Session& session, const DefinitionFile& project,
                                 const DeployOptions& options,
                                 const std::vector<std::string>& warnings,
                                 bool has_jobs) {
+  NewSites sites(session, {project}, options);
   DeployResult result = RunDeployment(session, project, options);
   if (result.kind == DeployResult::Kind::kSucceeded && !options.dry_run &&
       result.deployment_id.empty())
@@ -393,6 +380,7 @@ bool AwaitsItsPromotion(Session& session, const std::string& deployment_id) {
           taken;
     }
   }
+  sites.AwaitCertificates(result);
   result.warnings.insert(result.warnings.begin(), warnings.begin(),
                          warnings.end());
   ExitWith(session, result);
@@ -407,6 +395,7 @@ bool AwaitsItsPromotion(Session& session, const std::string& deployment_id) {
   for (const DefinitionFile& file : plan.deployments)
     ConfirmRootDeletions(session, file, options);
   if (parts == 0) ExitWith(session, {.message = "nothing to change"});
+  NewSites sites(session, plan.deployments, options);
   json::Value::Array results;
   bool succeeded = true;
   for (size_t i = 0; i < parts && succeeded; ++i) {
@@ -419,6 +408,8 @@ bool AwaitsItsPromotion(Session& session, const std::string& deployment_id) {
       result.warnings.insert(result.warnings.begin(), warnings.begin(),
                              warnings.end());
     }
+    // A missing certificate must not hold up the other parts.
+    if (i + 1 == parts) sites.AwaitCertificates(result);
     if (parts == 1) ExitWith(session, result);
     results.push_back(ReportResult(session, result));
     succeeded = result.kind == DeployResult::Kind::kSucceeded;

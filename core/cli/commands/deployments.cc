@@ -10,11 +10,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/cli/commands/deleted_jobs.h"
 #include "core/cli/table.h"
 #include "core/cli/tasks/log_reader.h"
 #include "core/cli/workloads/line_splitter.h"
 #include "core/marathon/json/object.h"
 #include "core/marathon/json/text.h"
+#include "core/wire/project_jobs/names.h"
 
 namespace quorate::cli::commands {
 
@@ -88,6 +90,15 @@ class StepDisplay {
   std::vector<std::pair<std::string, std::string>> apps_;
 };
 
+std::vector<std::string> JobsDeletedBy(const DeployResult& result) {
+  std::vector<std::string> jobs;
+  const auto plan = client::As<client::DryRun>(result.dry_run);
+  for (const client::Change& change : plan.changes) {
+    if (change.deletes_job) jobs.push_back(wire::JobOfService(change.id));
+  }
+  return jobs;
+}
+
 }  // namespace
 
 ChangeFlags::ChangeFlags(Session& session) : session_(session) {
@@ -120,6 +131,7 @@ std::string ChangeFlags::Usage(const char* usage) {
 DeployResult RunDeployment(Session& session, const DefinitionFile& change,
                            const DeployOptions& options) {
   Session::Client& client = session.marathon();
+  const io::Instant began = session.clock().Now();
   DeployOptions asking = options;
   if (!options.dry_run && options.follow.empty())
     asking.request_id = session.environment().random().Uuid();
@@ -144,12 +156,25 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
     if (result) break;
     ShowFailedTask(session, crashes.front().task_id, crashes.front().agent_id);
   }
+  // A project keeps its jobs until its new version is verified.
+  if (const auto jobs = JobsDeletedBy(*result);
+      !jobs.empty() && result->kind == DeployResult::Kind::kSucceeded &&
+      !AwaitsItsPromotion(session, result->deployment_id) &&
+      session.FindChronos() != nullptr)
+    AwaitEndOfDeletedJobs(session, jobs, options, began, *result);
   if (result->kind != DeployResult::Kind::kSucceeded)
     session.Because(result->codes);
   if (result->kind == DeployResult::Kind::kError) session.Fail(result->message);
   if (!result->task_id.empty())
     ShowFailedTask(session, result->task_id, result->agent_id);
   return *std::move(result);
+}
+
+bool AwaitsItsPromotion(Session& session, const std::string& deployment_id) {
+  if (deployment_id.empty()) return false;
+  const auto progress = session.AskMarathon<client::DeploymentProgress>(
+      {.target = "/v2/quorate/deployments/" + deployment_id});
+  return progress.ok() && progress->is_running();
 }
 
 DeployResult PreviewSilently(Session& session, const DefinitionFile& file,

@@ -33,9 +33,14 @@ inline const char* QueryOfVerifiedRoute(const DeployOptions& options) {
   return options.verify ? "?" : "?verify=false&";
 }
 
-// Prints progress until the deployment ends. Fails if the change is refused.
+// Prints progress until the deployment has ended, and so have the runs of the
+// jobs that it deletes. Fails if the change is refused.
 DeployResult RunDeployment(Session& session, const DefinitionFile& change,
                            const DeployOptions& options);
+
+// Whether a deployment that RunDeployment has left as successful still runs, as
+// when it waits at its canaries.
+bool AwaitsItsPromotion(Session& session, const std::string& deployment_id);
 
 // A dry run that prints nothing.
 DeployResult PreviewSilently(Session& session, const DefinitionFile& file,

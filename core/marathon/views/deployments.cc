@@ -12,6 +12,7 @@
 #include "core/marathon/json/diff.h"
 #include "core/marathon/json/write.h"
 #include "core/marathon/planner/plan.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/names.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/residency.h"
@@ -47,6 +48,9 @@ void WriteSpecChange(const std::pair<const std::string, SpecChange>& item,
   out.PutEach("fields", fields, WriteFieldChange);
   const RunSpecPtr& spec = entry.after ? entry.after : entry.before;
   if (!PersistentVolumesOf(*spec).empty()) out.Put("resident", true);
+  if (entry.before && IsScheduled(*entry.before) &&
+      !(entry.after && IsScheduled(*entry.after)))
+    out.Put("deletesJob", true);
 }
 
 // Empty if the change only gives the group a new version.

@@ -1,0 +1,44 @@
+// Waits for the first certificate of each site that a deployment adds. Such a
+// site answers 503 until then if it redirects to HTTPS.
+//
+// A site that was there before does not count, so a name whose DNS records are
+// still missing fails only the deployment that has added it.
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_NEW_SITES_H_
+#define QUORATE_CORE_CLI_COMMANDS_NEW_SITES_H_
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/cli/commands/session.h"
+#include "core/cli/deploy/deployer.h"
+#include "core/client/certificates.h"
+
+namespace quorate::cli::commands {
+
+class NewSites {
+ public:
+  // Precedes the deployment of `files`. `session` outlives this object.
+  NewSites(Session& session, const std::vector<DefinitionFile>& files,
+           const DeployOptions& options);
+
+  // Follows the deployment. Turns a successful `result` into a failure if a new
+  // site has no certificate in time. Nothing is rolled back, because Marathon
+  // orders certificates only for the sites that it has.
+  void AwaitCertificates(DeployResult& result);
+
+ private:
+  absl::StatusOr<client::Answer<client::CertificateList>> FetchList();
+  bool IsNewAndRedirects(const client::PublicCertificate& site);
+
+  Session& session_;
+  std::optional<io::Instant> deadline_;  // From --wait.
+  std::vector<std::string> ids_;         // Empty if nothing is to be awaited.
+  std::set<std::string> earlier_names_;
+};
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_NEW_SITES_H_
