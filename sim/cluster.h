@@ -58,6 +58,8 @@ struct ClusterOptions {
   // addresses in turn. Nodes with one address share their links. Whoever sets
   // this must also turn them off and suspend them together.
   bool shared_addresses = false;
+  // Whether all addresses begin with 127 instead of 10.
+  bool loopback = false;
   // If false, each program waits for Node::Restart, also on an added node, so
   // that its flags can be changed before its first start.
   bool starts_programs = true;

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/cli/compose/translate.h"
 #include "core/json/copy.h"
+#include "core/wire/followers.h"
 #include "scenarios/scenario.h"
 #include "scenarios/stack/built_blog.h"
 
@@ -85,6 +86,25 @@ SCENARIO(BuiltImages, GetNoStrangersBaseInPlaceOfTheRegistrys) {
   s.Expect(base, "docker-image://acme/base@sha256:");
 }
 
+SCENARIO(BuiltImages, GetNoBaseByItsShortNameWhileTheMastersAreAway) {
+  BuiltBlog s(world);
+  const auto deploy = [&](const std::string& base, const std::string& flags) {
+    s.stack.mesos.files["/blog/compose.yaml"] =
+        "services: {web: {build: {dockerfile_inline: 'FROM " + base + "'}}}";
+    return s.Run("deploy /blog --registry=registry.test" + flags, false);
+  };
+  // The simulated builder cannot push, so this shows that a build has begun.
+  constexpr char kBuilds[] = "the simulated terminal has no registry";
+  const std::string away =
+      " --master=" + s.stack.product.cluster.masters()[0]->ip() + ":1";
+  s.Expect(deploy("acme/base:1", away), "name the base's registry in FROM");
+  s.Expect(deploy("acme/base:1", ""), kBuilds);
+  s.Expect(deploy("registry.test/acme/base:1", away), kBuilds);
+  s.Expect(deploy("acme/base@sha256:" + std::string(64, 'a'), away), kBuilds);
+  s.stack.mesos.default_registry = "registry.test";
+  s.Expect(deploy("acme/base:1", away), kBuilds);
+}
+
 SCENARIO(BuiltImages, FitTheArchitectureOfTheHosts) {
   BuiltBlog s(world);
   s.stack.mesos.builds_for_arm64 = true;
@@ -156,7 +176,7 @@ SCENARIO(BuiltImages, AreNotGuessedFromTheNameOfAPulledOne) {
   s.Expect(deploy(name + ":latest", "--dry-run"), "would build and push built");
 }
 
-// These scenarios play a follower of 3.3.
+// These scenarios play the follower.
 SCENARIO(Sources, GetAPublicHookCallThatPrecededAFailover) {
   BuiltBlog s(world);
   s.Run("follow blog https://git.test/blog --detach");
@@ -174,6 +194,47 @@ SCENARIO(Sources, GetAPublicHookCallThatPrecededAFailover) {
   s.Expect(s.stack.mesos.Master(push).value_or(""), "Accepted");
   world.RunFor(2s);
   s.Expect(json::ToText(s.Source()), R"("hookCalls":2)");
+}
+
+SCENARIO(Sources, AreFollowedFromTheHostsNetworkOnlyOnLoopback) {
+  const bool is_on_loopback = world.seed() % 2 == 1;
+  sim::Plan plan = sim::stack::CalmStackPlan(1, 1);
+  plan.Add({"loopback", sim::Plan::Kind::kOption, is_on_loopback, 0, 1});
+  BuiltBlog s(world, plan);
+  const auto expect_follower = [&](const char* user, bool is_on_host) {
+    s.stack.mesos.login = sim::stack::LoginOf("admin");
+    const json::Value app =
+        s.stack.mesos
+            .Marathon({.target = absl::StrCat("/v2/apps/blog",
+                                              wire::kFollowerSuffix)})
+            .value_or(json::Value())["app"];
+    EXPECT_NOW(app["user"].AsString() == user);
+    EXPECT_NOW((app["networks"][size_t{0}]["mode"].AsString() == "host") ==
+               is_on_host);
+  };
+  const auto paste = [&] {
+    s.stack.mesos.login = sim::stack::LoginOf("bea");
+    EXPECT_NOW(s.stack.mesos
+                   .Marathon({.method = "PUT",
+                              .target = "/v2/quorate/sources/blog",
+                              .body = R"({"file": "services: {}"})"})
+                   .ok());
+  };
+  // A pasted file runs none of the team's programs in the follower.
+  paste();
+  expect_follower("nobody", is_on_loopback);
+  // A build of a team without the privilege must not get the host's network.
+  const std::string follow = "follow blog https://git.test/blog --detach";
+  const std::string output = s.Run(follow, /*succeeds=*/!is_on_loopback);
+  if (is_on_loopback) s.Expect(output, "listens only on loopback");
+  expect_follower(is_on_loopback ? "nobody" : "root", is_on_loopback);
+
+  s.Run("team set blog privileges+=builds", true, "admin");
+  world.RunFor(15s);
+  paste();
+  expect_follower(is_on_loopback ? "root" : "nobody", is_on_loopback);
+  s.Run(follow);
+  expect_follower("root", is_on_loopback);
 }
 
 SCENARIO(Sources, KeepTheirLastReportAndEndWithTheirProject) {
@@ -209,24 +270,27 @@ SCENARIO(Sources, KeepTheirLastReportAndEndWithTheirProject) {
   s.Expect(s.Run("follow blog", false), "follows no repository");
 }
 
-SCENARIO(Sources, ReplaceAFollowerThatHasLostItsProgram) {
+SCENARIO(Sources, ReplaceAFollowerThatReportsNoHead) {
   BuiltBlog s(world);
   s.Run("follow blog https://git.test/blog --detach");
   const json::Value before = s.Source();
   const auto report = [&](const char* fields) {
-    return s.Source(absl::StrCat(R"({"commit": "abc", "request": )",
-                                 before["request"].AsInt(), ", ", fields, "}"));
+    return s.Source(absl::StrCat(R"({"request": )", before["request"].AsInt(),
+                                 ", ", fields, "}"));
   };
-  report(R"("state": "deploying")");
-  const json::Value after = report(
-      R"("state": "failed", "log": "sh: 1: exec: : Permission denied\n")");
-  s.Expect(json::ToText(after), R"("state":"deploying")");
-  EXPECT_NOW(after["followerVersion"].AsString() >
+  const json::Value replaced =
+      report(R"("state": "deploying", "commit": "abc")");
+  s.Expect(json::ToText(replaced), R"("state":"waiting")");
+  EXPECT_NOW(replaced["followerVersion"].AsString() >
              before["followerVersion"].AsString());
-  // The same words in a build's output are the commit's failure.
-  s.Expect(json::ToText(report(
-               R"("state": "failed", "log": "STEP 1\nsh: 1: exec: : no")")),
-           R"("state":"failed")");
+  // A current follower does not repeat a head that it has already reported.
+  report(R"("state": "deploying", "commit": "abc", "head": "abc")");
+  report(R"("head": "def")");
+  const json::Value kept = report(R"("state": "deploying", "commit": "def")");
+  s.Expect(json::ToText(kept), R"("state":"deploying")");
+  s.Expect(json::ToText(kept), R"("commit":"def")");
+  EXPECT_NOW(kept["followerVersion"].AsString() ==
+             replaced["followerVersion"].AsString());
 }
 
 SCENARIO(Sources, AreNotShownAsDeployedWhileCanariesWait) {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -15,8 +16,8 @@ namespace quorate::scenarios {
 
 // The team blog has only what `mesos team add` grants, and bea is its member.
 struct BuiltBlog {
-  explicit BuiltBlog(sim::World& world)
-      : plan(ThreeQuietHosts()), stack(world, plan) {
+  explicit BuiltBlog(sim::World& world, sim::Plan chosen = ThreeQuietHosts())
+      : plan(std::move(chosen)), stack(world, plan) {
     stack.instances.on_started = stack.instances.on_ended = [](const auto&) {};
   }
 

@@ -31,14 +31,16 @@ constexpr int kAddedNodesNet = 20;
 constexpr char kAgentResources[] =
     "cpus:4;mem:4096;disk:4096;ports:[31000-32000]";
 
-std::string Ip(int net, int i) {
-  return absl::StrCat("10.", i / 256, ".", net, ".", i % 256);
+std::string Ip(const ClusterOptions& options, int net, int i) {
+  return absl::StrCat(options.loopback ? "127." : "10.", i / 256, ".", net, ".",
+                      i % 256);
 }
 
-std::vector<io::Endpoint> EndpointsOfMasters(int count) {
+std::vector<io::Endpoint> EndpointsOfMasters(const ClusterOptions& options,
+                                             int count) {
   std::vector<io::Endpoint> endpoints;
   for (int i = 0; i < count; ++i) {
-    endpoints.push_back({Ip(2, i + 1), kMasterPort});
+    endpoints.push_back({Ip(options, 2, i + 1), kMasterPort});
   }
   return endpoints;
 }
@@ -98,7 +100,7 @@ election::ZooKeeperUrl Cluster::zookeeper_url() const {
 }
 
 std::vector<io::Endpoint> Cluster::master_endpoints() const {
-  return EndpointsOfMasters(static_cast<int>(master_list_.size()));
+  return EndpointsOfMasters(options_, static_cast<int>(master_list_.size()));
 }
 
 void Cluster::Begin(Node& node) {
@@ -110,8 +112,9 @@ void Cluster::Begin(Node& node) {
 
 std::string Cluster::UpcomingIp(int index) const {
   const int number = static_cast<int>(added_list_.size()) + index;
-  return options_.shared_addresses ? Ip(2, number % options_.masters + 1)
-                                   : Ip(kAddedNodesNet, number + 1);
+  return options_.shared_addresses
+             ? Ip(options_, 2, number % options_.masters + 1)
+             : Ip(options_, kAddedNodesNet, number + 1);
 }
 
 void Cluster::Adopt(std::unique_ptr<Node> node) {
@@ -124,7 +127,7 @@ void Cluster::Adopt(std::unique_ptr<Node> node) {
 election::MasterLocation Cluster::LocationOf(int masters) const {
   election::MasterLocation location;
   if (options_.builtin_election) {
-    location.masters = EndpointsOfMasters(masters);
+    location.masters = EndpointsOfMasters(options_, masters);
   } else {
     location.zookeeper = zookeeper_url();
   }
@@ -147,8 +150,8 @@ void Cluster::MakeMaster(int quorum) {
   const log::LogOptions log = LogClusterOptions::SmallLog();
   flags.log_segment_bytes = log.segment_bytes;
   flags.log_reserve_bytes = log.reserve_bytes;
-  auto* master = new MasterNode(world_, network_, ensemble_, name, Ip(2, i + 1),
-                                std::move(flags));
+  auto* master = new MasterNode(world_, network_, ensemble_, name,
+                                Ip(options_, 2, i + 1), std::move(flags));
   nodes_.emplace_back(master);
   master_list_.push_back(master);
   looked_at_.push_back(nullptr);
@@ -209,7 +212,8 @@ void Cluster::AddAgents() {
     flags.update_observer = checks_.update_delivery().Observe(name);
     const int net = options_.shared_addresses && i < options_.masters ? 2 : 3;
     agent_list_.push_back(new AgentNode(world_, network_, ensemble_, name,
-                                        Ip(net, i + 1), std::move(flags)));
+                                        Ip(options_, net, i + 1),
+                                        std::move(flags)));
     nodes_.emplace_back(agent_list_.back());
     checks_.Watch(*agent_list_.back());
   }
@@ -224,8 +228,8 @@ void Cluster::AddFrameworks() {
       own.role = options_.roles[i % options_.roles.size()];
     }
     framework_list_.push_back(new FrameworkNode(
-        world_, network_, ensemble_, name, Ip(4, i + 1), master_location(),
-        std::move(own), checks_.task_truth()));
+        world_, network_, ensemble_, name, Ip(options_, 4, i + 1),
+        master_location(), std::move(own), checks_.task_truth()));
     nodes_.emplace_back(framework_list_.back());
     checks_.Watch(*framework_list_.back());
   }
@@ -239,8 +243,9 @@ Cluster::~Cluster() {
 std::vector<Host*> Cluster::MakeZooKeepers(int count) {
   std::vector<Host*> servers;
   for (int i = 0; i < count; ++i) {
-    zookeepers_.push_back(std::make_unique<Host>(
-        world_, network_, absl::StrCat("zookeeper", i), Ip(1, i + 1)));
+    zookeepers_.push_back(std::make_unique<Host>(world_, network_,
+                                                 absl::StrCat("zookeeper", i),
+                                                 Ip(options_, 1, i + 1)));
     servers.push_back(zookeepers_.back().get());
   }
   return servers;

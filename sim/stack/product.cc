@@ -171,6 +171,13 @@ StoreKind StoreOf(const Plan& plan) {
   return HasZooKeeper(plan) ? StoreKind::kZooKeeper : StoreKind::kLog;
 }
 
+// A scenario may add this knob. No swarm draws it.
+bool IsOnLoopback(const Plan& plan) {
+  return std::ranges::any_of(plan.knobs(), [](const Plan::Knob& knob) {
+    return absl::string_view(knob.name) == "loopback" && knob.value != 0;
+  });
+}
+
 ClusterOptions ClusterOptionsOf(const Plan& plan) {
   return {.masters = ServersOf(plan),
           .quorum = ServersOf(plan) / 2 + 1,
@@ -180,6 +187,7 @@ ClusterOptions ClusterOptionsOf(const Plan& plan) {
           .builtin_election = !HasZooKeeper(plan),
           .frameworks = 0,
           .shared_addresses = MasterHosts(plan) != 0,
+          .loopback = IsOnLoopback(plan),
           .starts_programs = false};
 }
 

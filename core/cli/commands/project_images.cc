@@ -120,43 +120,68 @@ std::string ProjectImages::DeployedPlatform(
   return platform;
 }
 
-absl::Status ProjectImages::ReadPullSettings(const std::string& repository) {
-  if (pull_settings_) return absl::OkStatus();
-  json::Value::Object settings;
-  if (sources_ != nullptr && (uses_masters() || session_.HasMaster())) {
-    const std::string target = "/images" + GroupOfRepository(repository);
-    // A build for another registry does not otherwise need the masters.
-    const auto text = uses_masters() ? ReadThroughFailover(session_, target)
-                                     : session_.Master({.target = target});
-    // Masters of 3.3 refuse the request, and the upload reports other refusals.
-    if (uses_masters() && absl::IsUnavailable(text.status()))
-      return text.status();
-    ASSIGN_OR_RETURN(const json::Value all, json::Parse(text.value_or("{}")));
-    settings = all.members();
+std::vector<std::string> ProjectImages::AmbiguousBases(
+    const std::string& repository) {
+  std::vector<std::string> names =
+      compose::ShortNamesOf(builds_.at(repository));
+  std::erase_if(names, [&](const std::string& image) {
+    return std::ranges::any_of(LocalBases(repository), [&](const auto& local) {
+      return local.name == image || local.name == image + ":latest";
+    });
+  });
+  return names;
+}
+
+absl::StatusOr<json::Value> ProjectImages::ReadPullSettings(
+    const std::string& repository) {
+  if (sources_ == nullptr) return json::Value();
+  const auto of_host = sources_->PullSettingsOfHost();
+  // A digest means the same image in every registry.
+  std::vector<std::string> ambiguous = AmbiguousBases(repository);
+  std::erase_if(ambiguous, [&](const std::string& image) {
+    return of_host.contains("registry") || absl::StrContains(image, '@');
+  });
+  const std::string target = "/images" + GroupOfRepository(repository);
+  const bool is_known =
+      pull_settings_ && !absl::IsUnavailable(pull_settings_->status());
+  if (!uses_masters() && !session_.HasMaster()) {
+    pull_settings_ = std::string("{}");
+  } else if (!is_known && (uses_masters() || !ambiguous.empty())) {
+    pull_settings_ = ReadThroughFailover(session_, target);
+  } else if (!pull_settings_) {
+    // This build can do without the masters.
+    pull_settings_ = session_.Master({.target = target});
   }
-  if (sources_ != nullptr) {
-    for (const auto& [key, value] : sources_->PullSettingsOfHost())
-      settings[key] = json::Value(value);
+  // The upload reports a refusal.
+  if (const absl::Status error = pull_settings_->status();
+      absl::IsUnavailable(error) || client::IsTooOld(error)) {
+    if (uses_masters()) return error;
+    if (!ambiguous.empty()) {
+      return absl::UnavailableError(absl::StrCat(
+          "only the masters know from which registry the hosts take ",
+          Printable(ambiguous.front()),
+          "; name the base's registry in FROM, or let this machine reach "
+          "them: ",
+          error.message()));
+    }
   }
-  pull_settings_ = json::Value(std::move(settings));
-  return absl::OkStatus();
+  ASSIGN_OR_RETURN(const json::Value all,
+                   json::Parse(pull_settings_->value_or("{}")));
+  json::Value::Object settings = all.members();
+  for (const auto& [key, value] : of_host) settings[key] = json::Value(value);
+  return json::Value(std::move(settings));
 }
 
 void ProjectImages::QualifyShortNames(const std::string& repository,
+                                      const std::string& registry,
                                       compose::Build& build) {
-  const std::string registry = compose::DefaultRegistryOf(*pull_settings_);
   if (registry.empty()) return;
   const std::string group = GroupOfRepository(repository);
-  for (const std::string& image : compose::ShortNamesOf(build)) {
+  for (const std::string& image : AmbiguousBases(repository)) {
     const std::string full = absl::StrCat(registry, "/", image);
-    const auto is_it = [&](const auto& local) {
-      return local.name == image || local.name == image + ":latest";
-    };
     // Anyone may publish a name with a slash on Docker Hub, so only an official
     // image comes from there in place of one that the registry refuses.
-    if (std::ranges::any_of(LocalBases(repository), is_it) ||
-        (!absl::StrContains(image, '/') &&
-         IsRefusedImage(session_, group, full)))
+    if (!absl::StrContains(image, '/') && IsRefusedImage(session_, group, full))
       continue;
     const std::string digest =
         avoids_default_registry_ ? CurrentDigestOf(session_, group, full) : "";
@@ -182,13 +207,13 @@ absl::StatusOr<compose::Build> ProjectImages::Prepare(
     RETURN_IF_ERROR(
         session_.shell().BuildAndExport(builder_, base, first).status());
   }
-  RETURN_IF_ERROR(ReadPullSettings(repository));
-  ApplyPullSettings(*pull_settings_, build);
+  ASSIGN_OR_RETURN(const json::Value settings, ReadPullSettings(repository));
+  ApplyPullSettings(settings, build);
   // One with a digest may be in a registry that only this user can read.
   const bool has_local_bases = std::ranges::any_of(
       LocalBases(repository),
       [](const auto& image) { return image.digest.empty(); });
-  QualifyShortNames(repository, build);
+  QualifyShortNames(repository, compose::DefaultRegistryOf(settings), build);
   if (!build.host_platform.empty())
     build.flags.push_back("--platform=" + build.host_platform);
   build.host_platform = DeployedPlatform(repository);

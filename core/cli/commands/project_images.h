@@ -47,9 +47,12 @@ class ProjectImages {
   // The build's bases that no registry is known to have.
   const std::vector<compose::BuildSources::LocalImage>& LocalBases(
       const std::string& repository);
-  absl::Status ReadPullSettings(const std::string& repository);
+  // The build's bases whose registry depends on the agents' --docker_registry.
+  std::vector<std::string> AmbiguousBases(const std::string& repository);
+  absl::StatusOr<json::Value> ReadPullSettings(const std::string& repository);
   // Leads short names to the agents' --docker_registry.
-  void QualifyShortNames(const std::string& repository, compose::Build& build);
+  void QualifyShortNames(const std::string& repository,
+                         const std::string& registry, compose::Build& build);
   // Also builds the bases that the builder does not have yet.
   absl::StatusOr<compose::Build> Prepare(const std::string& repository);
   absl::StatusOr<std::string> Find(const std::string& repository,
@@ -70,7 +73,8 @@ class ProjectImages {
   std::map<std::string, std::string> records_;
   std::set<std::string>
       inexact_;  // Those whose fingerprints have proved wrong.
-  std::optional<json::Value> pull_settings_;
+  // The masters' last answer about pulls.
+  std::optional<absl::StatusOr<std::string>> pull_settings_;
   std::set<std::string> in_builder_;  // The repositories that it has built.
   std::map<std::string, std::string>
       new_digests_;  // "@sha256:...", by repository.

@@ -277,7 +277,9 @@ class Terminal::Invocation : public commands::Shell {
 
   absl::Status FindServers(const std::optional<std::string>&,
                            commands::Servers& servers) override {
+    const std::string named = servers.master;  // From --master.
     servers = terminal_.options_.servers;
+    if (!named.empty()) servers.master = named;
     return absl::OkStatus();
   }
   absl::Status StoreMasters(const std::string& path,
