@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/images/credentials.h"
+#include "core/agent/images/image.pb.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "scenarios/tasks/task_framework.h"
@@ -71,6 +72,23 @@ struct Site {
     cluster.AwaitRegistered(60s);
   }
 
+  // Launches a task of Marathon's `app` from kApp, and returns its id.
+  std::string LaunchWithLogin(const char* app, const char* password,
+                              const char* script) {
+    const std::string id = absl::StrCat(app, ".instance-1._app.", ++launches);
+    TaskInfo task = ScriptTask(id, script);
+    task.mutable_container()->set_type(mesos::v1::ContainerInfo::MESOS);
+    auto& image = *task.mutable_container()->mutable_mesos()->mutable_image();
+    image.set_type(image.DOCKER);
+    image.mutable_docker()->set_name(kApp);
+    mesos::v1::Secret& login = *image.mutable_docker()->mutable_config();
+    login.set_type(login.VALUE);
+    login.mutable_value()->set_data(
+        agent::DockerConfigFor("registry.test", "ann", password));
+    framework.Launch(task);
+    return id;
+  }
+
   bool Runs(const std::string& id) {
     return framework.Latest(id).state() == mesos::v1::TASK_RUNNING;
   }
@@ -116,6 +134,7 @@ struct Site {
   sim::Cluster cluster;
   sim::AgentNode& agent;
   TaskFramework& framework;
+  int launches = 0;
 };
 
 }  // namespace
@@ -227,32 +246,49 @@ SCENARIO(Provisioning, OnlyAPassingFaultOfAPullIsRepeated) {
 SCENARIO(Provisioning, AnAppKeepsItsImageWithoutItsLogin) {
   Site site(world);
   site.remote.images[kApp].credentials = absl::Base64Escape("ann:first");
-  int number = 0;
-  const auto launch = [&](const char* app, const char* password) {
-    const std::string id = absl::StrCat(app, ".instance-1._app.", ++number);
-    TaskInfo task = ScriptTask(id, "true");
-    task.mutable_container()->set_type(mesos::v1::ContainerInfo::MESOS);
-    auto& image = *task.mutable_container()->mutable_mesos()->mutable_image();
-    image.set_type(image.DOCKER);
-    image.mutable_docker()->set_name(kApp);
-    mesos::v1::Secret& login = *image.mutable_docker()->mutable_config();
-    login.set_type(login.VALUE);
-    login.mutable_value()->set_data(
-        agent::DockerConfigFor("registry.test", "ann", password));
-    site.framework.Launch(task);
-    return id;
-  };
-  const std::string first = launch("web", "first");
+  const std::string first = site.LaunchWithLogin("web", "first", "true");
   REQUIRE_SOON(site.Finished(first) && site.Idle(), 60s);
   world.RunFor(10s);
   site.agent.process()->Terminate();
   site.agent.Restart();
   site.cluster.AwaitRegistered(60s);
-  const std::string again = launch("web", "expired");
+  const std::string again = site.LaunchWithLogin("web", "expired", "true");
   EXPECT_SOON(site.Finished(again), 2min);
   EXPECT_NOW(site.remote.requests[kApp] == 1);
-  const std::string other = launch("other", "expired");
+  const std::string other = site.LaunchWithLogin("other", "expired", "true");
   EXPECT_SOON(site.FailedWith(other, "login"), 60s);
+}
+
+// Release 3.2 stored an image only under its password. An app that runs it when
+// the agent is upgraded keeps it too, after its container has ended.
+SCENARIO(Provisioning, AnAppKeepsAnImageThatWasStoredUnderItsPassword) {
+  Site site(world);
+  site.remote.images[kApp].credentials = absl::Base64Escape("ann:first");
+  const std::string first = site.LaunchWithLogin("web", "first", kForever);
+  REQUIRE_SOON(site.Runs(first), 60s);
+  world.RunFor(10s);
+  site.agent.Kill();
+  REQUIRE_NOW(site.Stored("images") == 1);
+  const auto records = site.agent.files().Find(absl::StrCat(kStore, "images"),
+                                               /*follow_last=*/true);
+  auto& record = *(*records)->children.begin()->second;
+  agent::StoredImage image;
+  REQUIRE_NOW(image.ParseFromString(record.content));
+  REQUIRE_NOW(image.workload_keys_size() == 1);
+  image.clear_workload_keys();
+  record.content = record.durable = image.SerializeAsString();
+
+  site.agent.Restart();
+  site.cluster.AwaitRegistered(60s);
+  world.RunFor(10s);
+  site.framework.KillTask(first);
+  REQUIRE_SOON(site.Idle(), 60s);
+  site.agent.process()->Terminate();
+  site.agent.Restart();
+  site.cluster.AwaitRegistered(60s);
+  const std::string again = site.LaunchWithLogin("web", "expired", "true");
+  EXPECT_SOON(site.Finished(again), 2min);
+  EXPECT_NOW(site.remote.requests[kApp] == 1);
 }
 
 // Each failure reaches the framework with its cause, leaves nothing behind, and
