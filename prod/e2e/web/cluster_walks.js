@@ -321,15 +321,6 @@ export const clusterWalks = {
     await see("No line matches");
   },
 
-  /** The host or Marathon is of release 3.2. */
-  async untimedLogs({ master }) {
-    await page.goto(`${master}#/apps/web?tab=logs`);
-    for (const line of ["request", "Error"]) await seeOutput(line);
-    await fill("Since", "2000-01-01T00:00");
-    await page.getByText("Clear Since and Until").first().waitFor();
-    await page.goto("about:blank");
-  },
-
   async markOfTrial({ isTrial }) {
     const notice = main.getByText("This cluster is a trial");
     for (const path of ["projects/shop", "hosts", "problems"]) {

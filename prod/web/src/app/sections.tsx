@@ -21,7 +21,6 @@ import { VolumesPage } from "../marathon/volumes_page";
 import { AgentPage } from "../master/agent";
 import { AgentsPage } from "../master/agents";
 import { FrameworkPage, FrameworksPage } from "../master/frameworks";
-import { OpenPage } from "../master/links";
 import { MaintenancePage } from "../master/maintenance";
 import { MastersPage } from "../master/masters";
 import { OffersPage } from "../master/offers";
@@ -129,5 +128,4 @@ export const SECTIONS = [
   HOME === "chronos"
     ? section("new", "chronos", "jobs", () => <NewJobPage />)
     : section("new", "marathon", "apps", () => <NewAppPage />),
-  section("open", "master", "frameworks", ([name = ""]) => <OpenPage name={name} />),
 ];

@@ -121,13 +121,11 @@ export function fieldError(path: string, problem: string, status = 400): HttpErr
   return new HttpError(`'${path}': ${problem}`, status, undefined, [FIELD_CODE + path]);
 }
 
-/** Chronos reports one problem. Up to 3.3, only its message names the field. */
+/** Chronos reports one problem. */
 export function problemsOf({ codes, message }: HttpError): Problem[] {
   const code = codes?.find((each) => each.startsWith(FIELD_CODE)) ?? "";
-  const path = codes
-    ? decodeURIComponent(code.slice(FIELD_CODE.length))
-    : /^'([^']*)': /.exec(message)?.[1];
-  const field = path?.split(/\W/)[0];
+  const path = decodeURIComponent(code.slice(FIELD_CODE.length));
+  const field = path.split(/\W/)[0];
   return path && field ? [{ field, path, message: message.replace(`'${path}': `, "") }] : [];
 }
 

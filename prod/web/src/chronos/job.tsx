@@ -43,7 +43,7 @@ function askToDelete(name: string): void {
     danger: true,
     done: `Deleted ${name}`,
     forcible: (error) =>
-      error.hasCode("needs-force", /is a parent of/)
+      error.hasCode("needs-force")
         ? `Other jobs depend on it and would inherit its schedule or parents: ${error.message}`
         : undefined,
     run: async (_, force) => {

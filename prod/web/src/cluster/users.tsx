@@ -122,7 +122,7 @@ function askToAddTeam(): void {
       return change("POST", "teams", name, confirmed ? { "secrets+": [name] } : {});
     },
     forcible: (error) =>
-      error.hasCode("takes-secrets", /secrets\+=/)
+      error.hasCode("takes-secrets")
         ? `${error.message.split(";")[0]}. Its members could read and replace it.`
         : undefined,
   });

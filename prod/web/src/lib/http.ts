@@ -17,9 +17,8 @@ export class HttpError extends Error {
     super(message);
   }
 
-  /** Servers up to 3.3 send no codes, and then `olderWords` in the message decide. */
-  hasCode(code: string, olderWords: RegExp): boolean {
-    return this.codes?.includes(code) ?? olderWords.test(this.message);
+  hasCode(code: string): boolean {
+    return this.codes?.includes(code) ?? false;
   }
 
   /** Whether the same request may succeed later, as after a failover. */
@@ -27,7 +26,7 @@ export class HttpError extends Error {
     return this.status === 0 || this.status >= 500;
   }
 
-  /** Whether the program is not in this cluster, or is of a release that lacks the route. */
+  /** Whether the program is not in this cluster, or lacks the route. */
   get absent(): boolean {
     return this.status === 404 || this.status === 501;
   }

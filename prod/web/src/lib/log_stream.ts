@@ -4,7 +4,7 @@ import { sleep } from "./events";
 import { get, HttpError, Params, toError, withQuery } from "./http";
 
 export interface LogLine {
-  /** Unix milliseconds, or 0 if the host runs a release that keeps no times. */
+  /** Unix milliseconds. */
   time: number;
   text: string;
   /** The time is only that of the file's last change. */
@@ -20,7 +20,7 @@ export interface LogQuery {
 }
 
 interface Answer {
-  lines?: { time: number; data: string; estimated?: boolean }[];
+  lines: { time: number; data: string; estimated?: boolean }[];
   offset: number;
   next: number;
   more: boolean;
@@ -32,8 +32,6 @@ interface Answer {
 const READ_BYTES = 256 * 1024;
 /** A follower that has fallen further behind skips to the end. */
 const MAX_BACKLOG_BYTES = 4 * READ_BYTES;
-const NO_TIMES =
-  "This output has no times until Marathon and the host are upgraded. Clear Since and Until to read it.";
 
 export class LogStream {
   /** Undefined until the first read. Each change makes a new array. */
@@ -83,7 +81,6 @@ export class LogStream {
     let lines = offset === undefined ? [] : (this.lines ?? []);
     for (let more = true; more && !this.stopped; ) {
       const answer = await this.request<Answer>({ ...filter, offset, tail, length: READ_BYTES });
-      if (!answer.lines) return this.readUntimed();
       if (this.next !== undefined && !since && !until && !search) {
         if (answer.end - answer.next > MAX_BACKLOG_BYTES) return void (this.next = undefined);
       }
@@ -100,19 +97,6 @@ export class LogStream {
     this.truncated ||= lines.length > limit;
     if (lines.length > limit) lines = since ? lines.slice(0, limit) : lines.slice(-limit);
     [this.lines, this.next, this.isLineOpen] = [lines, offset, isLineOpen];
-  }
-
-  /** Until Marathon and the host are upgraded from 3.2, only the end of the file is read. */
-  private async readUntimed(): Promise<void> {
-    if (this.query.since !== undefined || this.query.until !== undefined) {
-      throw new HttpError(NO_TIMES, 400);
-    }
-    const { offset: end, begin = 0 } = await this.request<Partial<Answer>>({ offset: -1 });
-    const offset = Math.max(begin, (end ?? 0) - READ_BYTES / 4);
-    const { data } = await this.request<{ data: string }>({ offset, length: READ_BYTES / 4 });
-    const search = this.query.search.toLowerCase();
-    const texts = data.split("\n").filter((text) => text && text.toLowerCase().includes(search));
-    this.lines = texts.map((text) => ({ time: 0, text }));
   }
 
   private request<T>(params: Params): Promise<T> {

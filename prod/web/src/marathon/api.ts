@@ -147,7 +147,7 @@ const refusalOf = (error: HttpError) => (error.body ?? {}) as Refusal;
 
 export function problemsOf(error: HttpError): Problem[] {
   const { message = "", details } = refusalOf(error);
-  if (error.status === 409 && error.hasCode("id-taken", /already exists/)) {
+  if (error.status === 409 && error.hasCode("id-taken")) {
     return [{ field: "id", path: "id", message }];
   }
   if (!Array.isArray(details)) return [];

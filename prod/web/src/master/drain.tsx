@@ -37,16 +37,14 @@ export interface Operation {
 
 export interface DrainReport {
   agents: Drain[];
-  /** Oldest first. A leader of version 3.1 omits them. */
-  operations?: Operation[];
+  /** Oldest first. */
+  operations: Operation[];
 }
 
 export const DRAINS = "maintenance/drains";
 /** What an operation waits for changes without an event. */
 export const PROGRESS_MS = 1000;
 const CHECK_MS = 200;
-/** Masters up to 3.3 send no `left_down`, and mark those notes only by these words. */
-const LEFT_DOWN = ", which leaves it down";
 
 export const runs = ({ state }: Operation) => state === "running" || state === "cancelling";
 
@@ -61,7 +59,7 @@ async function startDrain(request: object): Promise<void> {
   while (drain && runs(drain) && drain.step.startsWith("checking")) {
     await new Promise((resolve) => setTimeout(resolve, CHECK_MS));
     const report: DrainReport = await get(withQuery(DRAINS, { operation: drain.id }));
-    drain = report.operations?.[0];
+    drain = report.operations[0];
   }
   if (drain?.error) throw new Error(drain.error);
 }
@@ -216,7 +214,7 @@ export function DrainProgress({ agent }: { agent: string }) {
 
 function KillProgress({ drain, last }: { drain?: Drain; last?: Operation }) {
   if (drain?.state === "DRAINED") {
-    const down = last?.left_down ?? last?.notes.filter((note) => note.includes(LEFT_DOWN)) ?? [];
+    const down = last?.left_down ?? [];
     if (down.length > 0) {
       return (
         <Notice tone="bad" title="The drain has left a service down">

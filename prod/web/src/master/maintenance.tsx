@@ -206,7 +206,7 @@ export function MaintenancePage() {
   );
   return (
     <Page title="Maintenance" actions={create}>
-      {drains.data?.operations?.filter(runs).map((each) => (
+      {drains.data?.operations.filter(runs).map((each) => (
         <OperationNotice key={each.id} operation={each} />
       ))}
       <LocalTable

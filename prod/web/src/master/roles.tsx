@@ -60,7 +60,7 @@ function askForQuota(role?: Role): void {
     ),
     verb: "Save",
     done: "Saved the quota",
-    forcible: (error) => (error.hasCode("needs-force", /\bforce\b/) ? error.message : undefined),
+    forcible: (error) => (error.hasCode("needs-force") ? error.message : undefined),
     run: async (text, force) => {
       if (!role) await checkNoQuota(text("role"));
       const config = {

@@ -1,6 +1,6 @@
 /** Marathon's summaries of projects. */
 
-import { HttpError, Params, withQuery } from "../lib/http";
+import { Params, withQuery } from "../lib/http";
 import { Loaded, useLive } from "../lib/live";
 import { Summary, urls } from "../marathon/api";
 import { Tone, toneOf } from "../ui/parts";
@@ -62,10 +62,7 @@ export function useProjects(
     keep: true,
   });
   const data = loaded.data && { ...loaded.data, rows: loaded.data.rows.map(withoutFollower) };
-  if (loaded.error?.status !== 404) return { ...loaded, data };
-  return {
-    error: new HttpError("The leading Marathon is too old to list projects. See Apps.", 404),
-  };
+  return { ...loaded, data };
 }
 
 /** The last part of an ID or of an image's name, without a digest. */

@@ -11,7 +11,6 @@ import { Meter, Notice, Tabs } from "./parts";
 export type Measures = Record<string, number | undefined>;
 
 export interface UsageReport {
-  /** A host of release 3.2 has none of these. */
   now?: Measures;
   history?: (Measures & { time: number; seconds: number })[];
   total?: Measures;
@@ -63,7 +62,6 @@ export function RealUsage({ sources }: { sources: string[] | undefined }) {
   const reports = present.data ?? [];
   const points = timeline(past.data ?? [], reports);
   const { total: totals, load } = reports[0] ?? {};
-  const isOld = reports.some(({ now }) => !now);
   const cards = CHARTS.map(([title, key, lineKey, lineName, text]) => {
     const [area = [], line = []] = [key, lineKey].map((name) =>
       points.map(([, samples]) => sum(samples, name) ?? null),
@@ -102,9 +100,9 @@ export function RealUsage({ sources }: { sources: string[] | undefined }) {
   });
   return (
     <>
-      {(present.error ?? isOld) && (
+      {present.error && (
         <Notice tone="warn" title="A host does not report its usage, and is left out">
-          <p>{present.error?.message ?? "It runs an older release; upgrade it."}</p>
+          <p>{present.error.message}</p>
         </Notice>
       )}
       <div class="line">
