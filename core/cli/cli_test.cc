@@ -342,26 +342,22 @@ TEST_F(SurveyTest, AnElectedMasterThatCannotLeadIsNoLeader) {
 }
 
 TEST_F(SurveyTest, PassesOnThatAMasterRequiresTls) {
-  Serve(1, 400, "this port requires TLS\n");
+  Serve(1, 400, "this port requires TLS\n",
+        {{"Quorate-Codes", "tls-required"}});
   EXPECT_EQ(Ask({At(1)}).at(0).status.message(),
             "refuses the request: this port requires TLS");
 }
 
-TEST_F(SurveyTest, KnowsARefusalByItsCodeOrByItsOlderWords) {
-  http::Headers headers;
-  headers.Set("Quorate-Codes", "tokens-unavailable");
-  Serve(1, 503, "any words", headers);
-  Serve(2, 503, "This master cannot check tokens");
-  for (const int master : {1, 2}) {
-    EXPECT_EQ(Ask({At(master)}).at(0).status.message(),
-              "cannot check the login without a leader");
-  }
+TEST_F(SurveyTest, KnowsARefusalByItsCode) {
+  Serve(1, 503, "any words", {{"Quorate-Codes", "tokens-unavailable"}});
+  EXPECT_EQ(Ask({At(1)}).at(0).status.message(),
+            "cannot check the login without a leader");
 }
 
 TEST_F(SurveyTest, AsksABalancerAgainIfItsMasterCannotCheckTheLogin) {
   for (const bool has_sound_master : {false, true}) {
     acceptors_.clear();
-    Serve(9, 503, "This master cannot check tokens");
+    Serve(9, 503, "any words", {{"Quorate-Codes", "tokens-unavailable"}});
     std::vector<StatusReport> reports;
     const Survey survey(clock_, network_,
                         {.masters = {At(9)}, .until_answer = true},
@@ -464,7 +460,7 @@ TEST(Views, FormatsRoles) {
       R"({"name":"eng","weight":2.5,"quota":{"guarantee":{"cpus":1.5},)"
       R"("limit":{"cpus":2.0,"mem":512.0},"consumed":{"cpus":0.1}},)"
       R"("frameworks":[]}]})");
-  EXPECT_EQ(Joined(RolesLines(roles)),
+  EXPECT_EQ(Joined(RolesLines(client::As<client::RoleList>(roles))),
             "ROLE  WEIGHT  FRAMEWORKS  HAS       GUARANTEED  LIMIT\n"
             "*        1.0           2  -         -           -\n"
             "eng      2.5           0  cpus:0.1  cpus:1.5    cpus:2;mem:512");

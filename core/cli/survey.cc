@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
 #include "core/client/codes.h"
@@ -32,13 +31,9 @@ absl::Status Unreached(const absl::Status& status) {
                       absl::StrCat("cannot be reached: ", status.message()));
 }
 
-// Masters up to 3.3 send no codes, and then `older_words` decide.
-bool RefusesWith(const http::Response& response, const char* code,
-                 const char* older_words) {
-  const auto codes =
-      client::CodesOf(client::WithCause(absl::UnknownError(""), response));
-  return codes.empty() ? absl::StrContains(response.body, older_words)
-                       : codes.contains(code);
+bool RefusesWith(const http::Response& response, const char* code) {
+  return client::CodesOf(client::WithCause(absl::UnknownError(""), response))
+      .contains(code);
 }
 
 absl::StatusOr<json::Value> ParseAnswer(
@@ -50,7 +45,7 @@ absl::StatusOr<json::Value> ParseAnswer(
         "; set MESOS_CREDENTIAL or --credential to a file with a valid one"));
   }
   if (response->status == 400 &&
-      RefusesWith(*response, client::kTlsRequiredCode, "TLS")) {
+      RefusesWith(*response, client::kTlsRequiredCode)) {
     return absl::FailedPreconditionError(absl::StrCat(
         "refuses the request: ",
         Printable(absl::StripAsciiWhitespace(response->body).substr(0, 300))));
@@ -68,8 +63,7 @@ absl::StatusOr<json::Value> ParseAnswer(
     return NotAMaster(absl::StrCat(kPath, " gives ", response->status));
   }
   if (response->status == 503 &&
-      RefusesWith(*response, client::kTokensUnavailableCode,
-                  "cannot check tokens"))
+      RefusesWith(*response, client::kTokensUnavailableCode))
     return absl::UnavailableError("cannot check the login without a leader");
   client::Quorum decoded;
   const std::string problem =

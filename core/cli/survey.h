@@ -37,7 +37,6 @@ struct StatusReport {
 
   client::Quorum Decoded() const { return client::As<client::Quorum>(quorum); }
 };
-using Testimony [[deprecated]] = StatusReport;
 
 // Adds the Authorization header, unless `authorization` is empty.
 http::Request Authorized(http::Request request,
@@ -105,10 +104,6 @@ bool Leads(const StatusReport& report);
 // Returns the generation and the epoch of the leader that the report names. A
 // greater pair is a newer term.
 std::pair<uint64_t, uint64_t> TermOf(const StatusReport& report);
-[[deprecated]] inline std::pair<uint64_t, uint64_t> ReignOf(
-    const StatusReport& report) {
-  return TermOf(report);
-}
 
 // Returns the leader with the newest term, or null if no master claims to lead.
 const StatusReport* LeaderOf(const std::vector<StatusReport>& reports);

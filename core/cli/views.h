@@ -50,11 +50,6 @@ Lines TasksLines(const State& state, bool ended, io::WallTime now);
 Lines FrameworksLines(const State& state, bool ended, io::WallTime now);
 Lines RolesLines(const client::RoleList& answer);
 
-// The released forms, which take JSON.
-[[deprecated]] inline Lines RolesLines(const json::Value& answer) {
-  return RolesLines(client::As<client::RoleList>(answer));
-}
-
 }  // namespace quorate::cli
 
 #endif  // QUORATE_CORE_CLI_VIEWS_H_

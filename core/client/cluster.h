@@ -64,7 +64,7 @@ struct AgentMessages {
   std::map<std::string, std::vector<json::Value>> reserved;  // By role.
   std::vector<json::Value> used;
   std::vector<json::Value> unreserved;
-  // Set by old releases, which leave `unreserved` empty.
+  // Set by old releases of Mesos, which leave `unreserved` empty.
   json::Value unreserved_summary;
 
   void Read(const Field& in);

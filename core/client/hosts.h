@@ -33,7 +33,7 @@ struct JoinedHost {
   // As the host last reported them to this leader.
   bool knows_masters = false;
   std::string certificate_expires;
-  std::string release;  // Of Quorate. Hosts of 3.1 report none.
+  std::string release;  // Of Quorate. Empty until the host reports it.
   std::vector<std::string> former_ips;
   bool silent = false;  // Its agent is suspected to have failed.
 

@@ -1,6 +1,5 @@
 #include "core/client/operations.h"
 
-#include "absl/strings/match.h"
 #include "core/json/copy.h"
 
 namespace quorate::client {
@@ -18,11 +17,6 @@ void Operation::Read(const Field& in) {
   in.Required("cancellable", cancellable);
   in.Optional("codes", codes);
   in.Optional("left_down", left_down);
-  if (!left_down.empty()) return;
-  // Masters up to 3.3 lack that key.
-  for (const std::string& note : notes) {
-    if (absl::StrContains(note, kLeftDown)) left_down.push_back(note);
-  }
 }
 
 void Operation::Write(json::JsonWriter& writer) const {

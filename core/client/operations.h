@@ -4,7 +4,6 @@
 #ifndef QUORATE_CORE_CLIENT_OPERATIONS_H_
 #define QUORATE_CORE_CLIENT_OPERATIONS_H_
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -41,17 +40,16 @@ struct Operation {
 // The step of a drain in which all kills have begun.
 inline constexpr char kStoppingStep[] = "waiting for the tasks to stop";
 
-// Releases up to 3.3 tell the notes of `left_down` only by these words.
+// Ends the first part of a note that is also in `left_down`.
 inline constexpr char kLeftDown[] = ", which leaves it down";
 
 // The masters' /maintenance/drains, and Marathon's /v2/quorate/operations.
 struct OperationList {
   static constexpr char kSubject[] = "the list of operations";
 
-  // Masters up to version 3.1 omit it.
-  std::optional<std::vector<Operation>> operations;
+  std::vector<Operation> operations;
 
-  void Read(const Field& in) { in.Optional("operations", operations); }
+  void Read(const Field& in) { in.Required("operations", operations); }
 };
 
 }  // namespace quorate::client

@@ -34,7 +34,8 @@ struct ProblemList {
 
   std::vector<ListedProblem> problems;
   std::vector<std::string> unknown;
-  uint64_t older = 0;  // This many are unknown only because of their release.
+  // This many of `unknown` are original programs, which report no problems.
+  uint64_t older = 0;
 
   void Read(const Field& in) {
     in.Required("problems", problems);

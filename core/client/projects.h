@@ -30,7 +30,7 @@ struct ProjectJob {
   std::string time_zone;
   bool stopped = false;
   std::string obstacle;  // Why Chronos is not known to have it.
-  std::optional<ServiceVerdict> verdict = {};  // 3.3 has none.
+  std::optional<ServiceVerdict> verdict = {};
 
   void Read(const Field& in) {
     in.Required("service", service);
@@ -95,7 +95,6 @@ struct Project {
   }
 };
 
-// Marathon 3.1 answers 404.
 struct ProjectList {
   static constexpr char kSubject[] = "Marathon's list of projects";
   static constexpr char kPath[] = "/v2/quorate/projects";

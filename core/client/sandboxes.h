@@ -41,7 +41,7 @@ struct FilePiece {
   static constexpr char kSubject[] = "the piece of a file";
 
   int64_t offset = 0;
-  // An older agent sends this instead of what follows.
+  // An agent of the original Mesos sends this instead of what follows.
   std::optional<std::string> text;
   std::string base64;
   int64_t begin = 0;

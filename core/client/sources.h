@@ -51,9 +51,7 @@ struct Source : SourceSettings {
   bool is_submitted = false;
   bool is_busy = false;  // A newer commit waits for the running deployment.
   bool retries = false;
-  // Whether commits wait for `mesos start`. No value before release 3.5, which
-  // also takes no report of the branch's head.
-  std::optional<bool> is_paused;
+  bool is_paused = false;      // Commits wait for `mesos start`.
   bool is_overruling = false;  // A rollback waits for that report.
   std::string error;
   std::string log;

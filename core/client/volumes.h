@@ -45,7 +45,7 @@ struct VolumeRecord {
   bool all_replicas_lost = false;
   std::string last_backup;
 
-  // These decide the advice for it. Marathon 3.3 and earlier lack them.
+  // These decide the advice for it.
   std::string backup_of;  // The name by which a restore finds `last_backup`.
   bool no_backup = false;
   bool several_backups = false;  // Each replica has its own latest one.

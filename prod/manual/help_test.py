@@ -72,7 +72,7 @@ class HelpTest(unittest.TestCase):
                     self.assertFalse(all(
                         "unknown flag" in parse_error(words, each)
                         for words in examples(page)), (page.name, each))
-        self.assertEqual(parse_error(["registry", "login", "--no_check"]), "")
+        self.assertEqual(parse_error(["registry", "login", "--no-check"]), "")
 
     def test_everyday_commands_come_first_and_need_no_terms_of_mesos(self):
         everyday, _ = HELP.text.split("for operators of Mesos")

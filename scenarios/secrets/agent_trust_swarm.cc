@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/auth/ticket.h"
-#include "core/cli/tasks/exec_client.h"
+#include "core/exec/exec_client.h"
 #include "scenarios/scenario.h"
 #include "scenarios/secrets/protected_cluster.h"
 #include "sim/swarm/node_faults.h"
@@ -209,17 +209,18 @@ SCENARIO(Tickets, ASessionLastsWhileItsTicketIsRenewed) {
     return absl::StrCat("Bearer ",
                         c.Insist(renewal, "qtt_")["ticket"].AsString());
   };
-  cli::ExecClient::Options options{
+  exec::ExecClient::Options options{
       .agent = c.agent().address(),
       .arguments = {"/bin/sh", "-c", "sleep 1000000"},
       .authorization = ticket()};
   options.parent.set_value(
       std::string(c.Insist(renewal)["container"].AsString()));
   bool ended = false;
-  cli::ExecClient session(c.client.process(), options,
-                          {.on_output = [](auto, auto) {},
-                           .on_writable = [] {},
-                           .on_done = [&ended](const auto&) { ended = true; }});
+  exec::ExecClient session(
+      c.client.process(), options,
+      {.on_output = [](auto, auto) {},
+       .on_writable = [] {},
+       .on_done = [&ended](const auto&) { ended = true; }});
   for (int round = 0; round < 3; ++round) {
     c.cluster.AwaitLeader(60s).Kill();
     world.RunFor(auth::kTicketLifetime / 2);

@@ -167,8 +167,8 @@ void Operator::Follow(RunningDrain& drain) {
     const auto list = client::DecodeText<client::OperationList>(body);
     if (!list.ok()) {
       drain.obstacle = std::string(list.status().message());
-    } else if (list->operations && !list->operations->empty()) {
-      const client::Operation& now = list->operations->front();
+    } else if (!list->operations.empty()) {
+      const client::Operation& now = list->operations.front();
       if (now.state == "succeeded" || now.step == client::kStoppingStep) {
         drain.obstacle.clear();
         drained_at_ = cluster_.world().now();

@@ -127,24 +127,17 @@ example: mesos registry logout ghcr.io
 Deletes a login. With --team, it deletes that team's.
 )";
 
-constexpr char kNoAccountRoutes[] =
-    " runs a release that ignores stored users, teams and registry logins; "
-    "upgrade all hosts first";
 constexpr size_t kMaxPasswordInputBytes = 32 << 10;
 // The leader may wait for the other masters, a hash, or 15 s for a registry.
 constexpr io::Duration kAccountTimeout = std::chrono::seconds(25);
 
 json::Value FetchAccounts(Session& session, const std::string& path) {
-  const auto answer = session.MasterJson({.target = path});
-  if (absl::IsNotFound(answer.status()))
-    session.Fail(absl::StrCat("the leading master", kNoAccountRoutes));
-  return session.Check(answer);
+  return session.Check(session.MasterJson({.target = path}));
 }
 
 void SendAccountChange(Session& session, const std::string& method,
                        const std::string& target,
                        const json::Value::Object& body = {}) {
-  FetchAccounts(session, auth::kSessionPath);  // It names an older leader.
   const json::Value answer = session.Check(
       session.MasterJson({.method = method,
                           .target = target,
@@ -336,14 +329,11 @@ void RunRegistryCommand(Session& session) {
   std::optional<std::string> team, username;
   session.AddFlag(&team, "team");
   session.AddFlag(&username, "username");
-  bool unchecked = false;
-  session.AddFlag(&unchecked, "no_check");  // The spelling of 3.3.
   bool check = true;
   session.AddFlag(&check, "check");
   session.set_default_timeout(kAccountTimeout);
   const auto words = session.Parse({kRegistryUsage, 1, SIZE_MAX});
-  unchecked |= !check;
-  if (unchecked && !username)
+  if (!check && !username)
     session.FailUsage("only 'registry login --username=USER' takes --no-check");
   if (words.size() == 1 && words[0] == "list" && !team && !username)
     return ListStoredRegistries(session);
@@ -356,7 +346,7 @@ void RunRegistryCommand(Session& session) {
       absl::StrCat("/ui/registries/",
                    http::PercentEncode(absl::StripSuffix(
                        absl::StripPrefix(words[1], "https://"), "/")),
-                   unchecked ? "?check=false" : "?check=true",
+                   check ? "?check=true" : "?check=false",
                    team ? "&team=" + http::PercentEncode(*team) : "");
   if (!username) return SendAccountChange(session, "DELETE", target);
   const std::string password = ReadPasswords(

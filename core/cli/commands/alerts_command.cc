@@ -96,18 +96,10 @@ $0    relabel_configs:
       - {regex: agent|__param_agent, action: labeldrop}
 )";
 
-absl::StatusOr<json::Value> AskAboutAlerts(Session& session,
-                                           const char* target) {
-  absl::StatusOr<json::Value> answer = session.MasterJson({.target = target});
-  if (absl::IsNotFound(answer.status()))
-    session.Fail("the leading master is of an earlier release; upgrade it");
-  return answer;
-}
-
 void PrintPrometheusConfig(Session& session, const std::string& keys,
                            std::optional<int> haproxy_port) {
   const json::Value groups =
-      session.Check(AskAboutAlerts(session, "/ui/targets"));
+      session.Check(session.MasterJson({.target = "/ui/targets"}));
   const std::string prefix = io::UrlPrefix(session.environment().network());
   const bool tls = prefix == "https://";
   const auto quoted = [](const std::string& text) {
@@ -200,7 +192,7 @@ void RunAlertsCommand(Session& session) {
     return PrintPrometheusConfig(
         session, keys.value_or("/etc/prometheus/quorate"), haproxy_port);
   const auto list = session.Check(client::Decode<client::WebhookList>(
-      AskAboutAlerts(session, "/ui/alerts")));
+      session.MasterJson({.target = "/ui/alerts"})));
   if (verb == "list") return ShowWebhooks(session, list);
 
   const std::string chosen = name.value_or(words[1]);

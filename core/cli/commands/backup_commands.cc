@@ -129,10 +129,6 @@ ScheduleAtMasters AskForSchedule(Session& session, BackupHost& host,
                                  bool needs_answer = true) {
   if (host.Name().empty()) return {};
   const auto answer = host.AskAboutSchedule({.target = kBackupScheduleRoute});
-  // A master of version 3.2 lacks the method, and an earlier one the route.
-  if (absl::IsNotFound(answer.status()) ||
-      client::HttpStatusOf(answer.status()) == 405)
-    return {};
   if (!answer.ok() && !needs_answer) {
     session.Note(
         absl::StrCat("warning: the cluster's own schedule is unknown: ",
@@ -396,11 +392,6 @@ ClusterBackup MakeBackup(Session& session, BackupHost& host,
   // The registry is read last, so that it has the agents and the secrets that
   // the frameworks refer to.
   const auto masters = session.Master({.target = backup::kBackupRoute});
-  if (absl::IsNotFound(masters.status())) {
-    session.Fail(
-        "the leading master is too old for this command; upgrade it, or use "
-        "'mesos-log backup'");
-  }
   parts[backup::kMastersPart] = session.Check(masters);
   auto registry = session.Check(backup::RegistryBackup::Decode(*masters));
   if (addition.ByteSizeLong() > 0) {
@@ -429,8 +420,8 @@ void BackUpToRepository(Session& session, BackupHost& host,
   const ScheduleAtMasters stored = AskForSchedule(session, host);
   if (!stored.is_supported) {
     session.Fail(
-        "--repository needs a master host of a cluster from 'mesos init', with "
-        "masters of version 3.3; use 'mesos backup FILE'");
+        "--repository needs a master host of a cluster from 'mesos init'; "
+        "use 'mesos backup FILE'");
   }
   RepositorySchedule schedule = stored.schedule.value_or(RepositorySchedule());
   ApplyRepositoryFlags(session, flags, host.UnixSeconds(), schedule);

@@ -52,10 +52,7 @@ void SetFloatingAddress(Session& session, const std::string& ip) {
     json::JsonWriter out(&request.body);
     out.StartObject().Key("address").String(ip).EndObject();
   }
-  const auto answer = session.Marathon(request);
-  if (absl::IsNotFound(answer.status()))
-    session.Fail("this Marathon has no floating address; upgrade it");
-  session.Check(answer);
+  session.Check(session.Marathon(request));
 }
 
 void ForgetBalancer(Session& session,

@@ -10,7 +10,6 @@
 #include "core/cli/commands/drain_command.h"
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/commands/transfer_commands.h"
-#include "core/cli/drain/rebalance.h"
 #include "core/cli/drain/service_mover.h"
 #include "core/cli/table.h"
 #include "core/client/causes.h"
@@ -90,44 +89,6 @@ DrainClient::Action PlanRetirement(Session& session, const std::string& name,
             "--now to give them up");
   }
   return DrainClient::Action::kMarkGone;
-}
-
-absl::StatusOr<client::Answer<client::RebalancePlan>> RequestMoves(
-    Session& session, const std::string& path, bool dry_run) {
-  ASSIGN_OR_RETURN(const auto agents,
-                   session.AskMaster<client::AgentList>({.target = "/slaves"}));
-  ASSIGN_OR_RETURN(const auto drains, session.AskMaster<client::DrainReport>(
-                                          {.target = "/maintenance/drains"}));
-  return session.AskMarathon<client::RebalancePlan>(
-      {.method = "POST",
-       .target = absl::StrCat("/v2/quorate/rebalance", path,
-                              dry_run ? "?dryRun=true" : ""),
-       .body = RebalanceBody(agents, drains)});
-}
-
-void AwaitMoves(Session& session, const std::string& path,
-                const client::RebalancePlan& plan,
-                std::optional<io::Duration> wait) {
-  const io::Instant start = session.clock().Now();
-  for (std::vector<std::string> shown;;) {
-    const auto apps = ThroughFailover(session, [&] {
-      return session.AskMarathon<client::AppList>(
-          {.target = "/v2/quorate/apps" + path});
-    });
-    std::vector<std::string> lines = UnfinishedMoves(plan, session.Check(apps));
-    if (lines.empty()) return;
-    for (const std::string& line : lines) {
-      if (std::ranges::count(shown, line) == 0) session.Progress(line);
-    }
-    shown = std::move(lines);
-    if (wait && session.clock().Now() - start >= *wait) {
-      session.Fail(
-          "the moves have not ended within --wait; they go on, unless 'mesos "
-          "rebalance --cancel' ends them",
-          Session::kFailed);
-    }
-    session.Sleep(DrainClient::kPollInterval);
-  }
 }
 
 }  // namespace
@@ -210,24 +171,6 @@ std::string DrainFromClient(Session& session, DrainFlags flags) {
                  {options.agent, options.max_grace_period, flags.wait});
   if (!flags.kill) options.action = DrainClient::Action::kDeactivate;
   return ChangeAgent(session, options);
-}
-
-void RebalanceFromClient(Session& session, const std::string& path,
-                         bool dry_run, std::optional<io::Duration> wait) {
-  const auto plan = session.Check(RequestMoves(session, path, dry_run));
-  if (dry_run || plan.apps.empty())
-    return session.Show(plan.source, RebalanceLines(plan));
-  for (const std::string& line : RebalanceLines(plan)) session.Progress(line);
-  AwaitMoves(session, path, plan, wait);
-  // A replacement goes elsewhere if its destination makes no fitting offer.
-  const auto rest = session.Check(ThroughFailover(
-      session, [&] { return RequestMoves(session, path, /*dry_run=*/true); }));
-  if (!rest.apps.empty()) {
-    session.Fail(absl::StrCat("not every spread is even; what remains is:\n  ",
-                              absl::StrJoin(RebalanceLines(rest), "\n  ")),
-                 Session::kFailed);
-  }
-  session.Show(plan.source, {"The instances are spread evenly."});
 }
 
 }  // namespace quorate::cli::commands

@@ -1,6 +1,5 @@
-// A drain and a rebalancing whose steps the command runs itself. They serve
-// while a master or a Marathon is of version 3.1 or earlier, or if only
-// Marathon knows the user's login.
+// A drain whose steps the command runs itself. It serves beside the original
+// Marathon, or if only Marathon knows the user's login.
 
 #ifndef QUORATE_CORE_CLI_COMMANDS_CLIENT_MOVES_H_
 #define QUORATE_CORE_CLI_COMMANDS_CLIENT_MOVES_H_
@@ -27,10 +26,6 @@ std::string ChangeAgent(Session& session, const DrainClient::Options& options);
 std::string DrainFromClient(Session& session, DrainFlags flags);
 // Withdraws the moves that such a drain has left on the agent of `report`.
 void CancelMoves(Session& session, const std::string& report);
-
-// `path` is that of an app or a group, or empty.
-void RebalanceFromClient(Session& session, const std::string& path,
-                         bool dry_run, std::optional<io::Duration> wait);
 
 }  // namespace quorate::cli::commands
 

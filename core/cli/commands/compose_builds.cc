@@ -60,10 +60,7 @@ std::string ComposeBuilds::RememberedRegistry() {
       {.target =
            absl::StrCat(client::ProjectList::kPath, "/",
                         compose::IdSegment(project_.name), "?embed=origins")});
-  const json::Value project =
-      absl::IsNotFound(stored.status())
-          ? json::Value()
-          : session_.Check(stored)["projects"][size_t{0}];
+  const json::Value project = session_.Check(stored)["projects"][size_t{0}];
   for (const compose::DeployedApp& app : options_.cluster.project.apps) {
     std::string found = RegistryOf(app.image, project["origins"][app.id]);
     if (!found.empty()) return found;

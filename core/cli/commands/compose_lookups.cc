@@ -4,12 +4,12 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/cli/commands/older_marathon.h"
 #include "core/cli/compose/app.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/table.h"
@@ -17,7 +17,6 @@
 #include "core/client/apps.h"
 #include "core/client/causes.h"
 #include "core/client/codes.h"
-#include "core/client/projects.h"
 #include "core/json/copy.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/spec/encoding.h"
@@ -86,9 +85,7 @@ std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
          .body = absl::StrCat(R"({"services":)",
                               json::ToText(json::Value(apps)), "}")});
     const io::Duration waited = session.clock().Now() - began;
-    // Marathon 3.1 lacks the route.
-    if (absl::IsNotFound(answer.status()) || (is_optional && !answer.ok()))
-      break;
+    if (is_optional && !answer.ok()) break;
     if (!absl::IsUnavailable(answer.status()) || waited > kLookupOutageLimit) {
       const LookupResults all = session.Check(answer);
       for (const LookupResult& each : all.results) {
@@ -106,7 +103,7 @@ std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
               name);
     if (waited > std::chrono::seconds(5) && !std::exchange(has_said, true))
       session.Progress("the agents are looking up " + name);
-    // Marathon does not wait if it cannot ask an agent, or is 3.3 or older.
+    // Marathon does not wait if it cannot ask an agent.
     session.Sleep(std::max(asked + interval - session.clock().Now(),
                            io::Duration::zero()));
   }
@@ -117,24 +114,17 @@ std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
 // A warning leaves out the image's name, which it has already, and the
 // registry client's own words, which follow the advice.
 std::string ShortCause(const LookupResult& result) {
-  if (!result.summary.empty()) return result.summary;
-  // Up to release 3.3, a failed pull has no summary.
-  std::string message = result.message;
-  constexpr absl::string_view kEndOfName = "': ";
-  const size_t name = message.find("Failed to pull image '");
-  if (const size_t end = message.find(kEndOfName.data(), name);
-      end != message.npos)
-    message.erase(name, end + kEndOfName.size() - name);
-  const size_t details = message.find(" (");
-  return message.find("; ") < details ? message.substr(0, details) : message;
+  return result.summary.empty() ? result.message : result.summary;
 }
 
-absl::Status TryDefinition(Session& session, const json::Value& app) {
-  return session
-      .Marathon({.method = "PUT",
-                 .target = "/v2/apps?partialUpdate=false&dryRun=true",
-                 .body = absl::StrCat("[", json::ToText(app), "]")})
-      .status();
+// The codes with which Marathon would refuse `app`.
+std::set<std::string> TryDefinition(Session& session, const json::Value& app) {
+  return client::CodesOf(
+      session
+          .Marathon({.method = "PUT",
+                     .target = "/v2/apps?partialUpdate=false&dryRun=true",
+                     .body = absl::StrCat("[", json::ToText(app), "]")})
+          .status());
 }
 
 // No value unless `spec` follows its tag, and that has moved.
@@ -173,25 +163,6 @@ LookupResult AskRegistry(Session& session, const std::string& group,
       .front();
 }
 
-// A user may deploy without access to the masters, and then gets no warning.
-void WarnOfClosedUdpPorts(Session& session) {
-  if (!session.HasMaster()) return;
-  const auto network = session.MasterJson({.target = "/network"});
-  if (!network.ok() || (*network)["range"].AsString().empty()) return;
-  const json::Value& hosts = (*network)["hosts_without_udp_ports"];
-  if (!hosts.is_array()) {
-    session.Note(
-        "warning: published UDP ports stay closed until the masters and the "
-        "agents are upgraded");
-  } else if (const size_t count = hosts.items().size(); count > 0) {
-    session.Note(
-        absl::StrCat("warning: published UDP ports stay closed on ",
-                     Printable(hosts.items().front().AsString()),
-                     count > 1 ? absl::StrCat(" and ", count - 1, " more") : "",
-                     " until the agents are upgraded"));
-  }
-}
-
 }  // namespace
 
 void LookUpImages(Session& session, const std::string& group,
@@ -204,9 +175,7 @@ void LookUpImages(Session& session, const std::string& group,
     answer.image = marathon::DecodeResolvedImage(each.label);
     answer.host_platform = each.host_platform;
     if (!answer.image && each.message.empty())
-      each.message =
-          "this needs a Marathon and an agent with images of a release after "
-          "3.1";
+      each.message = "no agent can look up images";
     const bool goes_on =
         each.state == "found" || (each.state == "unsupported" && !options.pull);
     if (!goes_on) {
@@ -342,15 +311,14 @@ std::set<std::string> FindUnnamedOutside(Session& session,
                      marathon::IsWithin(each["name"].AsString(), group);
             }))
       continue;
-    if (IsRefusedFor(TryDefinition(session, app), client::kSharedAliasCode))
+    if (TryDefinition(session, app).contains(client::kSharedAliasCode))
       ids.emplace(app["id"].AsString());
   }
   return ids;
 }
 
 // The deployment itself reports any other error of these requests.
-bool CanPublishUdp(Session& session, const std::string& group,
-                   const compose::Translation& draft) {
+bool CanPublishUdp(Session& session, const compose::Translation& draft) {
   const auto app =
       std::ranges::find_if(draft.apps, [](const json::Value& each) {
         return std::ranges::any_of(
@@ -361,22 +329,13 @@ bool CanPublishUdp(Session& session, const std::string& group,
                           .empty();
             });
       });
-  if (app == draft.apps.end()) return true;
-  const auto fall_back = [&](const char* remedy) {
-    session.Note(
-        absl::StrCat("UDP ports are open only where their service runs; to "
-                     "open them on every host, ",
-                     remedy));
-    return false;
-  };
-  if (absl::IsNotFound(
-          session.Marathon({.target = client::ProjectList::kPath + group})
-              .status()))
-    return fall_back("upgrade the cluster first");
-  if (IsRefusedFor(TryDefinition(session, *app), client::kUdpPrivilegeCode))
-    return fall_back("your team needs the privilege udp_ports");
-  WarnOfClosedUdpPorts(session);
-  return true;
+  if (app == draft.apps.end() ||
+      !TryDefinition(session, *app).contains(client::kUdpPrivilegeCode))
+    return true;
+  session.Note(
+      "UDP ports are open only where their service runs; to open them on every "
+      "host, your team needs the privilege udp_ports");
+  return false;
 }
 
 }  // namespace quorate::cli::commands

@@ -59,8 +59,7 @@ std::set<std::string> FindUnnamedOutside(Session& session,
 
 // False if `draft` opens a UDP port on every host, and Marathon would ignore or
 // forbid that.
-bool CanPublishUdp(Session& session, const std::string& group,
-                   const compose::Translation& draft);
+bool CanPublishUdp(Session& session, const compose::Translation& draft);
 
 }  // namespace quorate::cli::commands
 

@@ -14,7 +14,6 @@
 #include "core/cli/compose/replicas.h"
 #include "core/cli/table.h"
 #include "core/client/causes.h"
-#include "core/client/projects.h"
 #include "core/client/volumes.h"
 #include "core/marathon/spec/id.h"
 #include "core/problems/remedies.h"
@@ -133,12 +132,6 @@ void TakeProjectDown(Session& session) {
     session.FailUsage(
         "--volumes works only in the project's directory, and without "
         "--detach; or use 'mesos volume delete'");
-  if (with_volumes &&
-      absl::IsNotFound(
-          session.Marathon({.target = client::ProjectList::kPath}).status()))
-    session.Fail(
-        "this Marathon would not keep deleted volumes; upgrade it, or use "
-        "'mesos volume delete'");
   DeployResult result = {.message = id + " is not deployed"};
   if (CheckOnlyServices(session, id)) {
     result = RunDeployment(

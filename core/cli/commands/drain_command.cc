@@ -52,7 +52,7 @@ constexpr io::Duration kReactivationWait = std::chrono::seconds(10);
 struct AgentReport {
   std::string text;
   client::AgentDrain agent;
-  std::optional<std::vector<client::Operation>> operations;
+  std::vector<client::Operation> operations;
 };
 
 AgentReport CheckReport(Session& session,
@@ -115,13 +115,25 @@ void ConfirmOutages(Session& session, const std::string& agent_id) {
 
 // This and the next return the last report on the agent.
 std::string DrainAgent(Session& session, DrainFlags flags) {
-  AgentReport report =
-      CheckReport(session, session.Master(ReportRequest(flags.client.agent)));
+  const auto found = session.Master(ReportRequest(flags.client.agent));
+  if (absl::IsNotFound(found.status()) && flags.now && flags.client.mark_gone) {
+    // A framework may still wait for a task on an agent that the masters have
+    // forgotten. They refuse whatever is not an agent's id.
+    DrainClient::Options mark = flags.client;
+    mark.action = DrainClient::Action::kMarkGone;
+    const auto marked = session.Master(ChangeRequest(mark));
+    if (marked.ok()) {
+      session.Note("the masters had no record of " + Printable(mark.agent) +
+                   ", and have marked that id as gone");
+      return ReportAgain(session, mark.agent).text;
+    }
+    if (absl::IsUnavailable(marked.status())) session.FailWith(marked.status());
+  }
+  AgentReport report = CheckReport(session, found);
   const std::string id = flags.client.agent = report.agent.id;
   if (flags.kill && !flags.now && !flags.move_volumes &&
       !flags.client.mark_gone)
     ConfirmOutages(session, id);
-  if (!report.operations) return DrainFromClient(session, flags);
   const client::Operation drain = RunOnMaster(
       session, DrainBody(flags),
       {.wait = flags.wait, .agent_id = id, .until_kills = !flags.client.wait});
@@ -142,8 +154,7 @@ std::string ReactivateAgent(Session& session, const std::string& name) {
   AgentReport report =
       CheckReport(session, session.Master(ReportRequest(name)));
   bool cancelled = false;
-  for (const client::Operation& each :
-       report.operations.value_or(std::vector<client::Operation>())) {
+  for (const client::Operation& each : report.operations) {
     if (!each.cancellable || each.step == client::kStoppingStep) continue;
     CancelOperation(session, each, kReactivationWait);
     cancelled = true;

@@ -118,7 +118,7 @@ std::vector<std::string> SourceLines(const client::Source& source,
         "commit ", ShortCommit(source.waiting_commit),
         source.is_restored ? " is not in the cluster's backup, and" : "",
         " waits; --now deploys it at once"));
-  if (source.is_paused == true)
+  if (source.is_paused)
     lines.push_back(Printable(absl::StrCat(
         "commits are held until ",
         problems::Advice(problems::Remedy::kStartProject, source.id))));
@@ -243,7 +243,7 @@ std::optional<client::Source> FindFollowed(Session& session,
 
 // A deployment that is no longer busy will not end by itself.
 bool IsUnderWay(const client::Source& source) {
-  return source.is_paused != true &&
+  return !source.is_paused &&
          (source.state == "waiting" || follow::NeedsWork(source) ||
           (source.is_busy &&
            !(source.is_restored && source.operation.empty())));
@@ -289,8 +289,7 @@ void NoteThatCommitsWait(Session& session, const std::string& project) {
 }
 
 void NoteThatCommitsResume(Session& session, const std::string& project) {
-  if (FindFollowed(session, project).value_or(client::Source()).is_paused ==
-      true)
+  if (FindFollowed(session, project).value_or(client::Source()).is_paused)
     session.Progress("commits go on after this start");
 }
 
@@ -339,10 +338,11 @@ void FollowRepository(Session& session) {
       (words.size() == 1 && !sets ? 1 : 0))
     session.FailUsage(
         "give one of --now, --pause and --stop, and only PROJECT");
-  const auto all = session.Marathon({.target = wire::kSourcesPath});
-  if (absl::IsNotFound(all.status()))
-    session.Fail("following needs a Marathon of release 3.3 or later");
-  if (words.empty()) return ListSources(session, session.Check(all));
+  if (words.empty()) {
+    return ListSources(
+        session,
+        session.Check(session.Marathon({.target = wire::kSourcesPath})));
+  }
   const std::string project = compose::IdSegment(words[0]);
   if (project.empty() || words[0].find_first_of("/:", 1) != std::string::npos)
     session.FailUsage("the first word is the project's name, such as shop");

@@ -189,24 +189,23 @@ class FollowerLoop {
         work_ ? std::optional(Now() - work_->last_output) : std::nullopt,
         std::exchange(look_->is_pushed, false));
     const bool has_new_key =
-        source_.known_hosts.empty() && head.known_hosts != reported_keys_;
+        source_.known_hosts.empty() && !head.known_hosts.empty();
     const std::string& known = source_.waiting_commit.empty()
                                    ? source_.commit
                                    : source_.waiting_commit;
-    const bool has_news = source_.is_paused.has_value() && !source_.hold &&
-                          (head.commit != known || source_.is_overruling ||
-                           (source_.is_restored && known == source_.commit));
+    const bool has_news =
+        !source_.hold && (head.commit != known || source_.is_overruling ||
+                          (source_.is_restored && known == source_.commit));
     if (!begins && !has_news && !has_new_key && source_.fetch_error.empty())
       return;
     if (begins) look_->commit = head.commit;
-    const bool is_reported = Report([&](auto& out) {
+    Report([&](auto& out) {
       out.Put("fetchError", "").Put("knownHosts", head.known_hosts);
       if (has_news) out.Put("head", head.commit);
       if (!begins) return;
       out.Put("state", source_.hold ? "planning" : "deploying");
       out.Put("commit", head.commit).Put("log", "");
     });
-    if (is_reported) reported_keys_ = head.known_hosts;
   }
 
   void StartWork() {
@@ -262,7 +261,6 @@ class FollowerLoop {
   int64_t hook_calls_ = 0;
   io::Instant next_look_;
   io::Duration retry_delay_ = {};
-  std::string reported_keys_;  // A Marathon of 3.3 does not store them.
   std::optional<Look> look_;
   std::optional<Work> work_;
 };

@@ -175,13 +175,7 @@ absl::StatusOr<std::string> UploadImage(Session& session,
   const auto built = wire::BuiltImage::FromName(name);
   if (!built)
     return absl::InvalidArgumentError("the project's name is too long");
-  const absl::Status sent =
-      ImageUpload(session, *built, image, fingerprint).Run();
-  if (absl::IsNotFound(sent))
-    return absl::NotFoundError(
-        "the masters store images only from release 3.3 on; upgrade them, or "
-        "add --registry=HOST[/PATH]");
-  RETURN_IF_ERROR(sent);
+  RETURN_IF_ERROR(ImageUpload(session, *built, image, fingerprint).Run());
   return name;
 }
 

@@ -4,7 +4,6 @@
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
-#include "core/cli/commands/older_marathon.h"
 #include "core/cli/commands/settings_commands.h"
 #include "core/client/codes.h"
 #include "core/json/copy.h"
@@ -25,7 +24,7 @@ bool IsRefusedForMarathonsPort(Session& session,
       session.Marathon({.method = "PUT",
                         .target = "/v2/apps?partialUpdate=false&dryRun=true",
                         .body = json::ToText(json::Value(draft.apps))});
-  return IsRefusedFor(trial.status(), client::kMarathonPortCode);
+  return client::CodesOf(trial.status()).contains(client::kMarathonPortCode);
 }
 
 }  // namespace

@@ -148,11 +148,6 @@ void OneOff::AddEntrypoint(const marathon::TaskTemplate& task,
 std::string OneOff::Start(const std::string& name,
                           launch_spec::ExecRequest& command) {
   if (!removes_) session_.FailUsage("the container is always removed");
-  if (absl::IsNotFound(
-          session_.Marathon({.target = client::ProjectList::kPath}).status()))
-    session_.Fail(
-        "this Marathon is too old to run a service once; upgrade it, or use "
-        "'mesos exec'");
   needs_dependencies_ = compose_.with_dependencies();
   const marathon::Service service =
       compose_.TakesService(name) ? FromFiles(name) : FromCluster(name);

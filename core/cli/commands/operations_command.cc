@@ -50,14 +50,6 @@ bool RunsOnMaster(const std::string& id) {
   return id.starts_with("drain-") || id.starts_with("leave-");
 }
 
-client::Operation Unsupported(std::string error) {
-  return {.state = "unsupported", .error = std::move(error)};
-}
-
-constexpr char kOlderLeader[] =
-    "the leading server is of version 3.1 or earlier, and runs no stored "
-    "operations; upgrade it, or use the command of its own version";
-
 client::Operation ReadOperation(Session& session, const std::string& id,
                                 const std::string& agent_id = "") {
   const std::string query = absl::StrCat(
@@ -69,19 +61,16 @@ client::Operation ReadOperation(Session& session, const std::string& id,
                             : session.AskMarathon<client::OperationList>(
                                   {.target = kMarathonOperations + query});
   });
-  if (list.ok() ? !list->operations
-                : absl::IsNotFound(list.status()) && !RunsOnMaster(id))
-    return Unsupported(kOlderLeader);
   if (!list.ok()) {
     session.Because({client::kUnavailableCode})
         .Fail(absl::StrCat("cannot follow ", Printable(id),
                            ", which may go on: ", list.status().message()));
   }
-  if (list->operations->empty())
+  if (list->operations.empty())
     session.Because({client::kNotFoundCode})
         .Fail(absl::StrCat("there is no operation '", Printable(id),
                            "'; see 'mesos operations'"));
-  client::Operation operation = list->operations->front();
+  client::Operation operation = list->operations.front();
   if (!agent_id.empty() && operation.step == client::kStoppingStep) {
     operation.waiting.clear();
     const auto report = WithHostNames(
@@ -138,9 +127,9 @@ void ListOperations(Session& session, bool with_old) {
   std::vector<client::Operation> all;
   absl::Status missing;
   const auto add = [&](const auto& list) {
-    if (list.ok() && list->operations)
-      all.insert(all.end(), list->operations->begin(), list->operations->end());
-    // An earlier Marathon has none.
+    if (list.ok())
+      all.insert(all.end(), list->operations.begin(), list->operations.end());
+    // The original Marathon has none.
     if (!absl::IsNotFound(list.status())) missing.Update(list.status());
   };
   if (session.HasMaster())
@@ -210,9 +199,10 @@ client::Operation RunOnMaster(Session& session, json::Value::Object body,
   const int status = client::HttpStatusOf(started.status());
   // An earlier request has removed the host since the caller saw it listed.
   if (status == 404 && leaves) return {.state = "succeeded"};
-  if (status == 405) return Unsupported(kOlderLeader);
-  if (status == 501)
-    return Unsupported(std::string(started.status().message()));
+  if (status == 501) {
+    return {.state = "unsupported",
+            .error = std::string(started.status().message())};
+  }
   return FollowOperation(session, session.Check(started).id, how);
 }
 
@@ -282,10 +272,8 @@ void ManageOperations(Session& session) {
     RequireNoFailure(session, operation);
     RequireNoneLeftDown(session, operation);
   } else {
-    operation = ReadOperation(session, words[1]);
-    if (!operation.id.empty())
-      operation =
-          CancelOperation(session, operation, wait.value_or(kCancelWait));
+    operation = CancelOperation(session, ReadOperation(session, words[1]),
+                                wait.value_or(kCancelWait));
     if (!operation.ended()) FailAsUnfinished(session, operation);
     if (operation.state != "cancelled") RequireNoFailure(session, operation);
   }

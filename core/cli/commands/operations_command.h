@@ -38,8 +38,7 @@ struct Following {
   bool until_kills = false;  // Returns as soon as those have begun.
 };
 
-// Prints the progress, and returns the operation when it has ended. It counts
-// as "unsupported" if a server of version 3.1 has taken over.
+// Prints the progress, and returns the operation when it has ended.
 client::Operation FollowOperation(Session& session, const std::string& id,
                                   const Following& how);
 // Starts a drain or a host's removal, and follows it.

@@ -51,7 +51,7 @@ each is a YAML document that begins with its path.
   --path=PATH       prints only this file
 )";
 
-// Marathon gives no verdict while it is away, or if it is of release 3.3.
+// Marathon gives no verdict while it is away.
 constexpr io::Duration kMaxWaitWithoutJobVerdict = std::chrono::seconds(30);
 
 std::string TextOfFiles(const std::vector<client::ProjectFile>& files) {
@@ -103,8 +103,7 @@ void ShowProjectFiles(Session& session) {
   std::vector<client::ProjectFile> files = version->files;
   if (files.empty())
     session.Fail(subject +
-                 " has no files; release 3.3 and later keep them "
-                 "from the next 'mesos deploy'");
+                 " has no files; the next 'mesos deploy' stores them");
   std::erase_if(files, [&](const client::ProjectFile& file) {
     return !path.empty() && file.path != path;
   });
@@ -152,12 +151,8 @@ std::string AwaitProjectJobs(Session& session,
 
 void ShowProjects(Session& session) {
   session.Parse({kProjectsUsage});
-  const auto answer = session.AskMarathon<client::ProjectList>(
-      {.target = client::ProjectList::kPath});
-  if (absl::IsNotFound(answer.status()))
-    session.Fail(
-        "this Marathon stores no projects; upgrade it, or use 'mesos apps'");
-  const auto list = session.Check(answer);
+  const auto list = session.Check(session.AskMarathon<client::ProjectList>(
+      {.target = client::ProjectList::kPath}));
   constexpr auto kRight = Table::Align::kRight;
   Table table({{"ID"},
                {"STATUS"},

@@ -1,11 +1,11 @@
 #include "core/cli/commands/rebalance_command.h"
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/cli/commands/client_moves.h"
 #include "core/cli/commands/host_names.h"
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/drain/rebalance.h"
@@ -29,6 +29,23 @@ the command is interrupted; see 'mesos operations'.
   --cancel          cancel the moves that are under way
 )";
 
+// A new leader refuses with 422 until the master has listed the agents to it.
+absl::StatusOr<client::Answer<client::RebalancePlan>> RequestPlan(
+    Session& session, const std::string& path, bool dry_run) {
+  constexpr io::Duration kMaxWaitForAgents = std::chrono::seconds(30);
+  const io::Instant deadline = session.clock().Now() + kMaxWaitForAgents;
+  for (;; session.Sleep(DrainClient::kPollInterval)) {
+    auto answer = session.AskMarathon<client::RebalancePlan>(
+        {.method = "POST",
+         .target = absl::StrCat("/v2/quorate/rebalance", path,
+                                dry_run ? "?dryRun=true" : ""),
+         .body = "{}"});
+    if (client::HttpStatusOf(answer.status()) != 422 ||
+        session.clock().Now() >= deadline)
+      return answer;
+  }
+}
+
 }  // namespace
 
 void Rebalance(Session& session) {
@@ -49,14 +66,8 @@ void Rebalance(Session& session) {
     return session.Show(answer.source, {absl::StrCat("cancelled moves: ",
                                                      answer.cancelled.size())});
   }
-  const auto answer = session.AskMarathon<client::RebalancePlan>(
-      {.method = "POST",
-       .target = absl::StrCat("/v2/quorate/rebalance", path,
-                              dry_run ? "?dryRun=true" : ""),
-       .body = "{}"});
-  if (client::HttpStatusOf(answer.status()) == 422)
-    return RebalanceFromClient(session, path, dry_run, wait);
-  const auto plan = WithHostNames(session, session.Check(answer));
+  const auto plan = WithHostNames(
+      session, session.Check(RequestPlan(session, path, dry_run)));
   if (dry_run || plan.apps.empty())
     return session.Show(plan.source, RebalanceLines(plan));
   for (const std::string& line : RebalanceLines(plan)) session.Progress(line);

@@ -130,20 +130,15 @@ void SetSecret(Session& session, const std::string& name,
   }
 }
 
-constexpr char kKeepsNoSecrets[] =
-    "the leading master keeps no deleted secrets; upgrade it";
-
 struct DeletedSecrets {
   static constexpr char kSubject[] = "the master's list of deleted secrets";
 
-  // No value if the master is of release 3.1 or earlier, and keeps none.
-  std::optional<std::vector<client::Secret>> secrets;
+  std::vector<client::Secret> secrets;
 
-  void Read(const client::Field& in) { in.Optional("deleted", secrets); }
+  void Read(const client::Field& in) { in.Required("deleted", secrets); }
 };
 
-std::optional<std::vector<client::Secret>> FetchSecrets(Session& session,
-                                                        bool deleted) {
+std::vector<client::Secret> FetchSecrets(Session& session, bool deleted) {
   if (deleted) {
     return session
         .Check(session.AskMaster<DeletedSecrets>(
@@ -158,13 +153,12 @@ std::optional<std::vector<client::Secret>> FetchSecrets(Session& session,
 void ListSecrets(Session& session, absl::string_view scope, bool deleted) {
   scope = absl::StripSuffix(absl::StripPrefix(scope, "/"), "/");
   const auto all = FetchSecrets(session, deleted);
-  if (!all) session.Fail(kKeepsNoSecrets);
   json::Value::Array shown;
   Table table({{deleted ? "NAME AND VERSION" : "NAME"},
                {deleted ? "REMOVED" : "UPDATED"},
                {"BY"},
                {"KEY"}});
-  for (const client::Secret& secret : *all) {
+  for (const client::Secret& secret : all) {
     const absl::string_view name = secret.name;
     if (!scope.empty() && !auth::ScopeIncludes(scope, name)) continue;
     shown.push_back(secret.source);
@@ -185,7 +179,7 @@ void ListSecrets(Session& session, absl::string_view scope, bool deleted) {
 std::string CheckUseOfSecret(Session& session, const std::string& name,
                              bool purge) {
   // The master refuses that deletion, and knows the cause.
-  if (std::ranges::count(*FetchSecrets(session, /*deleted=*/false), name,
+  if (std::ranges::count(FetchSecrets(session, /*deleted=*/false), name,
                          &client::Secret::name) == 0)
     return "";
   const auto [users, is_complete] = FindUsersOfSecret(session, name);
@@ -196,7 +190,7 @@ std::string CheckUseOfSecret(Session& session, const std::string& name,
   const std::string use =
       absl::StrCat(name, " is used by ", Printable(absl::StrJoin(users, ", ")),
                    ", whose next start");
-  if (purge || !FetchSecrets(session, /*deleted=*/true)) {
+  if (purge) {
     session.Because({client::kInUseCode})
         .Fail(use + " would fail; remove it from there first, or add --force");
   }
@@ -218,10 +212,8 @@ void DeleteSecret(Session& session, const std::string& name, bool purge,
   if (!warning.empty()) session.Note(warning);
 }
 
-// An earlier master would take these requests for others.
 void ChangeKeptValues(Session& session, const std::vector<std::string>& words) {
   const std::string name = CheckedName(session, words[1]);
-  if (!FetchSecrets(session, /*deleted=*/true)) session.Fail(kKeepsNoSecrets);
   const bool purges = words[0] == "purge";
   const auto answer = session.Check(session.AskMaster<StoredSecret>(
       {.method = purges ? "DELETE" : "PUT",
@@ -245,7 +237,6 @@ void Rekey(Session& session) {
   while (true) {
     const auto step = session.AskMaster<client::Rekeying>(
         {.method = "POST", .target = "/secrets?step=true"});
-    const absl::string_view error = step.status().message();
     if (step.ok()) {
       rekeyed += step->rekeyed;
       if (step->remaining == 0) break;
@@ -256,11 +247,11 @@ void Rekey(Session& session) {
                session.clock().Now() < deadline) {
       session.Sleep(std::chrono::seconds(1));
     } else {
-      // Masters up to 3.3 give the same advice.
+      // The master's own error may end in the same advice.
       session.Because(client::CausesOf(step.status()))
-          .Fail(absl::StrCat(
-              absl::StripSuffix(error, absl::StrCat("; ", kAdvice)), "\n",
-              kAdvice));
+          .Fail(absl::StrCat(absl::StripSuffix(step.status().message(),
+                                               absl::StrCat("; ", kAdvice)),
+                             "\n", kAdvice));
     }
   }
   session.Show(

@@ -14,7 +14,6 @@
 namespace quorate::cli::commands {
 namespace {
 
-// A master of 3.2 answers with its list of secrets, which has neither key.
 struct ReportedUsers {
   static constexpr char kSubject[] = "the master's list of a secret's users";
 

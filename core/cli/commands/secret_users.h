@@ -14,8 +14,8 @@ struct SecretUsers {
 };
 
 // Asks the leading master what needs the stored secret. The command itself
-// searches a framework that has not told the master, as one of 3.2, or that a
-// flag names. It warns if such a framework exists and fails to answer.
+// searches a framework that has not told the master, or that a flag names.
+// It warns if such a framework exists and fails to answer.
 SecretUsers FindUsersOfSecret(Session& session, const std::string& name);
 
 }  // namespace quorate::cli::commands

@@ -27,7 +27,7 @@ bool HasVolumesAt(Session& session, const std::string& id) {
   return list.ok() && !list->volumes.empty();
 }
 
-// A script of 3.2 may delete a volume that is already gone, or create one by an
+// A script may delete a volume that is already gone, or create one by an
 // import or from a repository. That must not hit a project's data instead.
 bool MayMeanAbsentVolume(Session& session) {
   const auto has = [&](const char* prefix) {

@@ -79,8 +79,8 @@ bool AddFramework(Session& session, const char* name,
   const auto replicas = client::Decode<client::ReplicaList>(
       session.Send(*framework, {.target = "/quorate/replicas"}));
   if (absl::IsNotFound(replicas.status())) {
-    parts.push_back({name, Health::kHealthy,
-                     "answers, but its release does not report replicas"});
+    parts.push_back(
+        {name, Health::kHealthy, "answers, but does not report replicas"});
   } else if (replicas.ok()) {
     parts.push_back(FrameworkPart(name, *replicas));
   } else {
@@ -171,7 +171,7 @@ std::optional<client::Answer<T>> AskForPart(Session& session,
   const auto answer =
       client::Decode<T>(session.Send(framework, {.target = target}));
   if (answer.ok()) return *answer;
-  // A user may lack the right to a list, and an earlier release its route.
+  // A user may lack the right to a list, and the original program its route.
   if (!client::IsDenied(answer.status()) &&
       !absl::IsNotFound(answer.status())) {
     parts.back().health = std::max(parts.back().health, Health::kDegraded);

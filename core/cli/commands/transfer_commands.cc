@@ -554,7 +554,7 @@ void AddBackupsPart(Session& session, Session::Client& marathon,
                     std::vector<Part>& parts) {
   const auto list = client::Decode<client::TransferList>(
       session.Send(marathon, {.target = "/v2/quorate/transfers"}));
-  // An earlier release has no backups, and a user may lack the right to them.
+  // The original Marathon has no backups, and a user may lack the right.
   if (absl::IsNotFound(list.status()) || client::IsDenied(list.status()))
     return;
   if (!list.ok())

@@ -274,9 +274,6 @@ client::Answer<client::VolumeList> AskForVolumes(Session& session,
                     : session.AskMarathon<client::VolumeList>(
                           {.target = VolumesPath(id) +
                                      (query.deleted ? "?deleted=true" : "")});
-  if (absl::IsNotFound(answer.status())) {
-    session.Fail("this Marathon does not list volumes; upgrade it");
-  }
   return WithHostNames(session, session.Check(answer));
 }
 
@@ -553,7 +550,7 @@ void AllowEmptyVolumes(Session& session, const std::string& id) {
 std::vector<std::string> VolumeLinesOf(Session& session,
                                        const std::string& id) {
   const auto answer = MeasureVolumes(session, id);
-  // An earlier Marathon does not have the route.
+  // The original Marathon does not have the route.
   if (absl::IsNotFound(answer.status()) ||
       (answer.ok() && answer->volumes.empty()))
     return {};

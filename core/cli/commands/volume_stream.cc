@@ -28,8 +28,6 @@ VolumeStream::VolumeStream(Session& session, const Request& request)
          if (request.stop) out.Put("stop", true);
          if (request.live) out.Put("live", true);
        })});
-  if (absl::IsNotFound(started.status()))
-    session.Fail("this Marathon cannot import or export volumes; upgrade it");
   if (session.Check(started).transfers.empty())
     session.Fail("Marathon's answer names no transfer");
   transfer_ = started->transfers.front();

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
-#include "core/cli/table.h"
+#include "core/text/text.h"
 
 namespace quorate::cli::compose {
 namespace {
@@ -45,7 +45,7 @@ void AddMessage(const Node& at, absl::string_view message,
   if (messages.size() == Report::kMaxMessages)
     messages.emplace_back("further messages are left out");
   if (messages.size() > Report::kMaxMessages) return;
-  std::string line = Printable(absl::StrCat(
+  std::string line = text::Escaped(absl::StrCat(
       at.file ? *at.file : "", at.line == 0 ? "" : absl::StrCat(":", at.line),
       at.file ? ": " : "", message.substr(0, kMaxMessageBytes)));
   if (std::ranges::count(messages, line) == 0 &&

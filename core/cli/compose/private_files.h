@@ -1,6 +1,6 @@
 // Stores the values of secrets, and finds the mounted files that are secrets
 // although the project does not declare them. An upload is not encrypted, and
-// whoever may read its service may fetch it.
+// any user with the right to read its service can fetch it.
 
 #ifndef QUORATE_CORE_CLI_COMPOSE_PRIVATE_FILES_H_
 #define QUORATE_CORE_CLI_COMPOSE_PRIVATE_FILES_H_

@@ -127,21 +127,13 @@ void TranslateHostSettings(const Field& service, App& app) {
   }
 }
 
-void TranslateInputAndHosts(const Context& context, const Field& service,
-                            App& app) {
-  const auto is_too_new = [&](const Field& field) {
-    if (context.options.cluster.predates_3_3)
-      field.Warn("has no effect until the cluster is upgraded");
-    return context.options.cluster.predates_3_3;
-  };
+void TranslateInputAndHosts(const Field& service, App& app) {
   if (service["tty"].Bool()) app.task.tty = true;
   // A terminal stays open in any case.
   if (const Field open = service["stdin_open"];
-      open.Bool() && !service["tty"].Bool() && !is_too_new(open))
+      open.Bool() && !service["tty"].Bool())
     app.AddParameter(open, "interactive", "true");
   for (const Field& host : service["extra_hosts"].Items()) {
-    if (host.Text().ends_with(launch_spec::kHostGateway) && is_too_new(host))
-      continue;
     app.AddParameter(host, "add-host",
                      absl::StrReplaceAll(host.Text(), {{"[", ""}, {"]", ""}}));
   }
@@ -300,7 +292,7 @@ void TranslateProcess(const Context& context, const Field& service, App& app) {
   if (service["init"].Bool()) app.AddParameter(service, "init", "true");
   if (service["read_only"].Bool())
     app.AddParameter(service, "read-only", "true");
-  TranslateInputAndHosts(context, service, app);
+  TranslateInputAndHosts(service, app);
   app.task.kill_grace_period_seconds = service["stop_grace_period"].Seconds(10);
   TranslateHostSettings(service, app);
   TranslateHooks(service, app);

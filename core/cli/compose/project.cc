@@ -19,7 +19,7 @@
 #include "core/cli/compose/selection.h"
 #include "core/cli/definitions/yaml_reader.h"
 #include "core/cli/setup/encoding.h"
-#include "core/cli/table.h"
+#include "core/text/text.h"
 
 namespace quorate::cli::compose {
 namespace {
@@ -60,7 +60,7 @@ class Loader {
     ChooseName();
     const std::string first = BaseName(options_.files.front());
     if (!IsOneOf(Cut(first, ".").first, {"compose", "docker-compose"}))
-      project_.stack_file = Printable(first);
+      project_.stack_file = text::Escaped(first);
     project_.variables["COMPOSE_PROJECT_NAME"] = project_.name;
     project_.root = LoadFiles(
         options_.files, {project_.directory, project_.variables, 0}, Node());

@@ -11,11 +11,11 @@
 #include "absl/strings/str_cat.h"
 #include "core/chronos/job/job_reader.h"
 #include "core/cli/definitions/app_files.h"
-#include "core/cli/definitions/ignored_keys.h"
 #include "core/cli/definitions/yaml_reader.h"
 #include "core/cli/setup/encoding.h"
 #include "core/cli/table.h"
 #include "core/json/copy.h"
+#include "core/marathon/json/ignored_keys.h"
 #include "core/marathon/json/read.h"
 #include "io/status_macros.h"
 
@@ -53,8 +53,8 @@ void TraceAs(const Value& value, json::ReadTrace& trace) {
   if (Of == DefinitionKind::kJob) chronos::TraceJob(value, trace).IgnoreError();
 }
 
-TracingParser ParserOf(DefinitionKind kind) {
-  constexpr TracingParser kParsers[] = {
+marathon::TracingParser ParserOf(DefinitionKind kind) {
+  constexpr marathon::TracingParser kParsers[] = {
       TraceAs<DefinitionKind::kApp>, TraceAs<DefinitionKind::kPod>,
       TraceAs<DefinitionKind::kGroup>, TraceAs<DefinitionKind::kJob>};
   return kParsers[static_cast<size_t>(kind)];

@@ -9,7 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/cli/table.h"
+#include "core/text/text.h"
 #include "io/status_macros.h"
 
 namespace quorate::cli {
@@ -37,7 +37,7 @@ absl::StatusOr<std::string> Expand(absl::string_view text,
     }
     const std::string name(text.substr(0, end));
     if (!variables.values.contains(name)) {
-      const std::string shown = Printable(name.substr(0, 100));
+      const std::string shown = text::Escaped(name.substr(0, 100));
       return absl::InvalidArgumentError(absl::StrCat(
           "${var.", shown, "} has no value; pass --var=", shown,
           "=VALUE, or write $${var.", shown, "} to keep the text"));
@@ -64,8 +64,8 @@ absl::Status CheckIdSegments(absl::string_view id,
     ASSIGN_OR_RETURN(const std::string expanded, Expand(segment, variables));
     if (!expanded.empty()) continue;
     return absl::InvalidArgumentError(absl::StrCat(
-        Printable(segment.substr(0, 100)), " is empty, so the id '",
-        Printable(id.substr(0, 200)),
+        text::Escaped(segment.substr(0, 100)), " is empty, so the id '",
+        text::Escaped(id.substr(0, 200)),
         "' would name something else; give it a value with --var"));
   }
   return absl::OkStatus();

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/cli/table.h"
+#include "core/text/text.h"
 #include "io/status_macros.h"
 
 namespace quorate::cli {
@@ -110,7 +110,7 @@ class YamlReader {
 
   absl::Status Error(absl::string_view problem) const {
     return absl::InvalidArgumentError(absl::StrCat(
-        "line ", event_.start_mark.line + 1, ": ", Printable(problem)));
+        "line ", event_.start_mark.line + 1, ": ", text::Escaped(problem)));
   }
 
   absl::Status Next() {

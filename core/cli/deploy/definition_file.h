@@ -31,10 +31,4 @@ absl::StatusOr<DefinitionFile> ReadDefinitionFile(absl::string_view text);
 
 }  // namespace quorate::cli
 
-// The released names.
-namespace quorate::marathon::client {
-using DefinitionFile [[deprecated]] = cli::DefinitionFile;
-using cli::ReadDefinitionFile;
-}  // namespace quorate::marathon::client
-
 #endif  // QUORATE_CORE_CLI_DEPLOY_DEFINITION_FILE_H_

@@ -39,7 +39,7 @@ http::Request Put(const DefinitionFile& file, const DeployOptions& options,
       options.strict ? "strict=true&" : "", parameter));
   request.method = file.method;
   request.body = file.body;
-  // Marathon tells the command of 3.1 by its absence.
+  // With this header, Marathon expects a project to name its translation.
   request.headers.Set("User-Agent", "mesos");
   if (!options.request_id.empty())
     request.headers.Set("Quorate-Request-Id", options.request_id);
@@ -127,10 +127,6 @@ bool IsOfInstances(const client::FieldChange& field) {
   return field.path == "/instances" || field.path == "/scaling/instances";
 }
 
-bool ChangesInstances(const client::Change& change) {
-  return std::ranges::any_of(change.fields, IsOfInstances);
-}
-
 bool AddsInstances(const client::DryRun& dry_run, const std::string& id) {
   const auto change =
       std::ranges::find(dry_run.changes, id, &client::Change::id);
@@ -176,7 +172,7 @@ std::vector<std::string> ShownChanges(client::DryRun dry_run,
 struct FileRoom {
   struct Item {
     client::MissingFiles files;
-    bool in_group = false;
+    bool in_group = false;  // Only 3.5 lists an upload that its group has.
 
     void Read(const client::Field& in) {
       files.Read(in);
@@ -184,7 +180,7 @@ struct FileRoom {
     }
   };
 
-  // A Marathon that says this also shares uploads.
+  // No value if the apps belong to several teams.
   std::optional<uint64_t> bytes;
   std::vector<Item> missing;
 
@@ -198,16 +194,11 @@ std::string GroupAndDigest(const client::MissingFiles& files) {
   return absl::StrCat(marathon::ParentId(files.app_id), files.digest);
 }
 
-// Each app gets its own copy, which a leader of 3.1 needs. If those do not fit,
-// this keeps one of the uploads that apps can share, and checks the room again.
+// Keeps one of the uploads that apps can share, and checks the room for them.
 absl::Status FitUploads(const DeployOptions& options, const Value& dry_run,
                         std::vector<client::MissingFiles>& uploads) {
   constexpr size_t kOverheadBytes = 1024;  // As Marathon counts it.
   const auto [room, missing] = client::As<FileRoom>(dry_run);
-  size_t unshared = 0;
-  for (const client::MissingFiles& each : uploads)
-    unshared += options.uploads->at(each.digest).size() + kOverheadBytes;
-  if (!room || unshared <= *room) return absl::OkStatus();
   std::set<std::string> shared;
   for (const FileRoom::Item& each : missing) {
     if (each.in_group) shared.insert(GroupAndDigest(each.files));
@@ -221,21 +212,16 @@ absl::Status FitUploads(const DeployOptions& options, const Value& dry_run,
     total += bytes + kOverheadBytes;
     uploads.push_back(each);
   }
-  if (total <= *room) return absl::OkStatus();
+  if (!room || total <= *room) return absl::OkStatus();
   return absl::ResourceExhaustedError(
       absl::StrCat("Too many bytes of files: the uploads need ", total,
                    ", and Marathon has room for ", *room,
                    "; delete unused apps, or raise --max_file_bytes"));
 }
 
-// Marathon 3.3 and earlier send no codes.
 bool WarnsOfTwoWriters(const Value& app) {
-  if (app["codes"].is_array())
-    return std::ranges::any_of(app["codes"].items(), [](const Value& each) {
-      return each.AsString() == "two-writers";
-    });
-  return std::ranges::any_of(app["warnings"].items(), [](const Value& each) {
-    return absl::StrContains(each.AsString(), "would damage a database");
+  return std::ranges::any_of(app["codes"].items(), [](const Value& each) {
+    return each.AsString() == "two-writers";
   });
 }
 
@@ -337,12 +323,6 @@ void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
     Warn(
         {"warning: the file defines the root group '/', so it deletes every "
          "app that it does not list"});
-  }
-  if (options_.keep_instances &&
-      std::ranges::any_of(dry_run.changes, ChangesInstances)) {
-    return Finish(Kind::kError,
-                  "this Marathon does not support --keep-instances; upgrade "
-                  "it, or put the numbers into the file");
   }
   to_upload_.clear();
   for (const client::MissingFiles& files : dry_run.missing_files) {

@@ -181,11 +181,4 @@ class Deployer {
 
 }  // namespace quorate::cli
 
-// The released names.
-namespace quorate::marathon::client {
-using Deployer [[deprecated]] = cli::Deployer;
-using DeployOptions [[deprecated]] = cli::DeployOptions;
-using DeployResult [[deprecated]] = cli::DeployResult;
-}  // namespace quorate::marathon::client
-
 #endif  // QUORATE_CORE_CLI_DEPLOY_DEPLOYER_H_

@@ -134,15 +134,6 @@ TEST_F(DeployerTest, ARollbackOfAnUnchangedAppIsNoSuccess) {
             Kind::kSucceeded);
 }
 
-TEST_F(DeployerTest, AMarathonThatCannotKeepTheInstancesGetsNoChange) {
-  const DeployResult result = Deploy(
-      {{"/v2/apps/a?partialUpdate=false&keepInstances=true&dryRun=true", 200,
-        R"({"changes":[{"id":"/a","change":"scale",)"
-        R"("fields":[{"path":"/instances","before":6,"after":1}]}]})"}},
-      {.keep_instances = true});
-  EXPECT_TRUE(absl::StrContains(result.message, "does not support"));
-}
-
 TEST_F(DeployerTest, ALostRequestIsSentAgain) {
   EXPECT_EQ(Deploy({{kDryRun, 200, kCreates},
                     {kPut, 503, "{}"},
@@ -233,15 +224,12 @@ TEST_F(DeployerTest, PrintsACountdownOnceAndGivesUpAfterALongOutage) {
   EXPECT_TRUE(absl::EndsWith(lines_[3], "; retrying"));
 }
 
-TEST_F(DeployerTest, AsksAboutTwoWritersByTheirCodeOrByTheWordsOf33) {
-  for (const std::string keys : {R"(["Other words"],"codes":["two-writers"])",
-                                 R"(["It would damage a database"])"}) {
-    const std::string plan =
-        R"({"changes":[],"warnings":[{"id":"/a","warnings":)" + keys + "}]}";
-    const DeployResult result =
-        Deploy({{kDryRun, 200, plan}}, {.confirm = [](auto) { return false; }});
-    EXPECT_EQ(result.message, "nothing was changed");
-  }
+TEST_F(DeployerTest, AsksAboutTwoWritersByTheirCode) {
+  const DeployResult result =
+      Deploy({{kDryRun, 200, R"({"changes":[],"warnings":[{"id":"/a",
+                  "warnings":["Any words"],"codes":["two-writers"]}]})"}},
+             {.confirm = [](auto) { return false; }});
+  EXPECT_EQ(result.message, "nothing was changed");
 }
 
 }  // namespace

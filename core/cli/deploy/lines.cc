@@ -147,10 +147,6 @@ std::vector<std::string> ChangeLines(const client::DryRun& dry_run) {
     for (const client::FieldChange& field : change.fields) {
       lines.push_back(FieldChangeLine(field));
     }
-    if (!change.obstacle.empty()) {
-      lines.push_back(
-          absl::StrCat("  cannot run: ", Printable(change.obstacle)));
-    }
   }
   return lines;
 }

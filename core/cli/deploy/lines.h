@@ -32,27 +32,4 @@ std::string SummaryLine(const client::AppSummary& summary);
 
 }  // namespace quorate::cli
 
-// The released names.
-namespace quorate::marathon::client {
-[[deprecated]] inline std::string PrintableText(const json::Value& value) {
-  return cli::Printable(value.AsString());
-}
-[[deprecated]] inline auto AppsLines(const json::Value& value) {
-  return cli::AppsLines(quorate::client::As<quorate::client::AppList>(value));
-}
-[[deprecated]] inline auto WarningLines(const json::Value& value) {
-  return cli::WarningLines(quorate::client::As<quorate::client::Change>(value));
-}
-[[deprecated]] inline auto ChangeLines(const json::Value& value) {
-  return cli::ChangeLines(quorate::client::As<quorate::client::DryRun>(value));
-}
-[[deprecated]] inline auto StepLines(const json::Value& value) {
-  return cli::StepLines(quorate::client::As<quorate::client::DryRun>(value));
-}
-[[deprecated]] inline auto SummaryLine(const json::Value& value) {
-  return cli::SummaryLine(
-      quorate::client::As<quorate::client::AppSummary>(value));
-}
-}  // namespace quorate::marathon::client
-
 #endif  // QUORATE_CORE_CLI_DEPLOY_LINES_H_

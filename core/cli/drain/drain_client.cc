@@ -146,12 +146,6 @@ absl::StatusOr<client::AgentDrain> DecodeAgentReport(
                                "it does not have exactly one agent");
 }
 
-absl::StatusOr<json::Value> AgentOfReport(
-    const absl::StatusOr<std::string>& body) {
-  RETURN_IF_ERROR(DecodeAgentReport(body).status());
-  return json::Parse(*body).value()["agents"].items().front();
-}
-
 http::Request ChangeRequest(const DrainClient::Options& options) {
   return {.method = "POST",
           .target = "/api/v1",

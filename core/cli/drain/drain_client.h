@@ -73,20 +73,9 @@ http::Request ReportRequest(const std::string& agent);
 // is passed on.
 absl::StatusOr<client::AgentDrain> DecodeAgentReport(
     const absl::StatusOr<std::string>& body);
-[[deprecated]] absl::StatusOr<json::Value> AgentOfReport(
-    const absl::StatusOr<std::string>& body);
 
 // The operator call for `options`, whose agent is an id.
 http::Request ChangeRequest(const DrainClient::Options& options);
-
-// The released forms, which take JSON.
-[[deprecated]] inline std::string ProgressLine(const json::Value& agent) {
-  return ProgressLine(client::As<client::AgentDrain>(agent));
-}
-[[deprecated]] inline std::vector<std::string> DrainsLines(
-    const json::Value& drains) {
-  return DrainsLines(client::As<client::DrainReport>(drains));
-}
 
 }  // namespace quorate::cli
 

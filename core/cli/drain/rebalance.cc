@@ -61,19 +61,4 @@ std::vector<std::string> RebalanceLines(const client::RebalancePlan& answer) {
   return lines;
 }
 
-std::vector<std::string> UnfinishedMoves(const client::RebalancePlan& answer,
-                                         const client::AppList& summaries) {
-  std::set<absl::string_view> ids;
-  for (const client::AppMoves& app : answer.apps) {
-    if (app.obstacle.empty()) ids.insert(app.id);
-  }
-  std::vector<std::string> lines;
-  for (const client::AppSummary& app : summaries.apps) {
-    const absl::string_view reason = app.reason;
-    if (!ids.contains(app.id) || reason.empty()) continue;
-    lines.push_back(Printable(absl::StrCat(app.id, ": ", reason)));
-  }
-  return lines;
-}
-
 }  // namespace quorate::cli

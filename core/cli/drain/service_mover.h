@@ -91,11 +91,6 @@ class ServiceMover {
   io::Timer timer_;
 };
 
-// The released forms, which take JSON.
-[[deprecated]] inline bool MayRunServices(const json::Value& agent) {
-  return MayRunServices(client::As<client::AgentDrain>(agent));
-}
-
 }  // namespace quorate::cli
 
 #endif  // QUORATE_CORE_CLI_DRAIN_SERVICE_MOVER_H_

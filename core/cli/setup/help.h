@@ -18,8 +18,7 @@ namespace quorate::cli {
 //   Removes labels from a host.
 //
 // Returns the page of the verb with which `words` begin, or else the first one
-// with the first sentence of each verb. The synopsis precedes the example,
-// because the completion of 3.3 is generated from the first line.
+// with the first sentence of each verb.
 std::string HelpPage(absl::string_view usage, absl::string_view command,
                      const std::vector<std::string>& words);
 

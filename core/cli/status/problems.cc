@@ -16,9 +16,6 @@ ProblemSummary SummarizeProblems(
     io::WallTime now, bool apps_count, std::vector<Part>& parts) {
   constexpr size_t kMaxShown = 30;
   constexpr char kUnknown[] = "problems   unknown      ";
-  if (absl::IsNotFound(list.status()))
-    return {.lines = {absl::StrCat(
-                kUnknown, "the leading master is of an earlier release")}};
   if (!list.ok()) {
     return {
         client::IsDenied(list.status()) ? Health::kHealthy : Health::kDegraded,

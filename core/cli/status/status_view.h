@@ -56,27 +56,6 @@ Health WorstHealth(const std::vector<Part>& parts);
 Lines StatusLines(const std::vector<Part>& parts);
 std::string StatusJson(const std::vector<Part>& parts);
 
-// The released forms, which take JSON.
-[[deprecated]] inline Part AgentsPart(const State& state,
-                                      const json::Value& metrics) {
-  return AgentsPart(state, client::As<client::MasterMetrics>(metrics),
-                    absl::OkStatus());
-}
-[[deprecated]] inline Part FrameworkPart(std::string name,
-                                         const json::Value& replicas) {
-  return FrameworkPart(std::move(name),
-                       client::As<client::ReplicaList>(replicas));
-}
-[[deprecated]] inline Part BalancersPart(const json::Value& answer) {
-  return BalancersPart(client::As<client::BalancerList>(answer));
-}
-[[deprecated]] inline void AddApps(const json::Value& apps, Part& part) {
-  return AddApps(client::As<client::AppList>(apps), part);
-}
-[[deprecated]] inline void AddJobs(const json::Value& jobs, Part& part) {
-  return AddJobs(client::As<client::JobSummaryList>(jobs), part);
-}
-
 }  // namespace quorate::cli
 
 #endif  // QUORATE_CORE_CLI_STATUS_STATUS_VIEW_H_

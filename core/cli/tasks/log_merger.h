@@ -66,8 +66,9 @@ class LogMerger {
     std::optional<uint64_t> tail;  // Of each stream.
     std::function<std::string()> authorization;
     std::function<void(io::Stdio::Stream, const Lines&)> on_lines;
-    // The last callback. Unimplemented means that a server is of release 3.2 or
-    // earlier, and NotFound that the task has no sandbox.
+    // The last callback. Unimplemented means that the agent is one of the
+    // original Mesos, which has only plain files. NotFound means that the task
+    // has no sandbox.
     std::function<void(const absl::Status&)> on_done;
     // A source of a later section is asked for its first pages at once, but
     // its lines and its end wait for ShowSection.

@@ -138,8 +138,8 @@ void LogReader::Read(int64_t offset, uint64_t length, const OnPiece& on_piece) {
     piece.begin = reply->begin;
     piece.end = reply->end;
     if (reply->text) {
-      // An older agent sends text from the current file. If that has shrunk,
-      // the offset is its size.
+      // The original Mesos sends text from the current file. If that has
+      // shrunk, the offset is its size.
       piece.data = *reply->text;
       if (offset > static_cast<int64_t>(piece.offset)) piece.offset = 0;
       piece.end = piece.offset + piece.data.size() + !piece.data.empty();

@@ -13,12 +13,6 @@ namespace quorate::cli {
 
 std::vector<std::string> WhyLines(const client::OfferReport& report);
 
-// The released forms, which take JSON.
-[[deprecated]] inline std::vector<std::string> WhyLines(
-    const json::Value& report) {
-  return WhyLines(client::As<client::OfferReport>(report));
-}
-
 }  // namespace quorate::cli
 
 #endif  // QUORATE_CORE_CLI_WHY_WHY_VIEW_H_

@@ -7,11 +7,9 @@
 #include "absl/strings/str_join.h"
 #include "core/cli/table.h"
 #include "core/client/apps.h"
-#include "core/client/causes.h"
 #include "core/marathon/json/diff.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/json/text.h"
-#include "core/problems/remedies.h"
 
 namespace quorate::cli {
 namespace {
@@ -87,49 +85,6 @@ std::vector<std::string> HistoryLines(const Value::Array& versions) {
                    : "(the oldest that is kept)"});
   }
   return table.Lines();
-}
-
-absl::StatusOr<Value> RollbackTarget(const Value::Array& versions,
-                                     const std::string& version) {
-  if (versions.empty()) return absl::NotFoundError("no version is kept");
-  const marathon::RunSpec current = SpecOf(versions.front());
-  const auto refusal = [&](const std::string& cause) {
-    return Printable(absl::StrCat(
-        current.id, cause, "; ",
-        problems::Advice(problems::Remedy::kListVersions, current.id),
-        " lists the versions"));
-  };
-  const auto is_current = [&](const Value& each) {
-    return marathon::ChangedFields(
-               current, SpecOf(WithInstances(each, current.instances)))
-        .empty();
-  };
-  // Undoing a deployment restores lastConfigChangeAt, so the versions after
-  // that time are those that were undone.
-  std::string newest = client::As<client::Definition>(versions.front()).version;
-  for (auto each = versions.begin(); each != versions.end(); ++each) {
-    const auto stored = client::As<client::Definition>(*each);
-    const std::string& time = stored.version;
-    if (!version.empty()) {
-      if (time == version) return WithInstances(*each, current.instances);
-    } else if (is_current(*each)) {
-      newest = std::min(newest, stored.last_config_change.value_or(time));
-    } else if (time <= newest) {
-      // Earlier releases do not report that time for a pod.
-      if (IsPodDefinition(*each) && !stored.last_config_change &&
-          std::any_of(each, versions.end(), is_current)) {
-        return absl::FailedPreconditionError(refusal(
-            " has returned to an earlier definition, so the previous one may "
-            "be one that failed; name a VERSION"));
-      }
-      return WithInstances(*each, current.instances);
-    }
-  }
-  return client::Because(
-      client::kNoVersionCode,
-      absl::NotFoundError(refusal(version.empty()
-                                      ? " has no earlier definition"
-                                      : " has no version '" + version + "'")));
 }
 
 Value WithInstances(const Value& definition, int64_t instances) {

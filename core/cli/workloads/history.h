@@ -8,20 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "absl/status/statusor.h"
 #include "core/json/value.h"
 
 namespace quorate::cli {
 
 // A table of the versions, each with what it changed.
 std::vector<std::string> HistoryLines(const json::Value::Array& versions);
-
-// The definition that `mesos rollback` deploys: that of `version` or, if that
-// is empty, the newest one that differs from the current one in more than the
-// number of instances and was not undone. It keeps the current number. NotFound
-// if there is none, and FailedPrecondition if a pod's may have been undone.
-absl::StatusOr<json::Value> RollbackTarget(const json::Value::Array& versions,
-                                           const std::string& version);
 
 // Returns a copy of a definition with one change.
 json::Value WithInstances(const json::Value& definition, int64_t instances);

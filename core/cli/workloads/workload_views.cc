@@ -46,14 +46,6 @@ std::string RunText(const client::Run& run) {
                       reason);
 }
 
-// Marathon 3.3 and earlier have it only in their text.
-std::string QueueCauseOf(const client::AppSummary& app) {
-  if (!app.queue_cause.empty()) return app.queue_cause;
-  if (absl::StrContains(app.reason, "none has arrived")) return "no_offers";
-  return absl::StrContains(app.reason + ";", "waiting for a host;") ? "no_host"
-                                                                    : "";
-}
-
 std::string OutputLine(const std::string& name,
                        const problems::Obstacles& of_host) {
   const std::string advice =
@@ -82,7 +74,7 @@ std::vector<std::string> WhyAppLines(const Workload& app,
   std::vector<std::string> lines = {
       absl::StrCat(SummaryLine(summary), " (", Printable(summary.status), ")")};
   if (!reason.empty()) lines.push_back("  " + reason);
-  const std::string cause = QueueCauseOf(app.app());
+  const std::string& cause = app.app().queue_cause;
   if (cause == "no_offers") {
     lines.emplace_back(
         "  'mesos why marathon' tells why Marathon gets no offers");

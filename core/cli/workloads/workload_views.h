@@ -42,14 +42,6 @@ std::vector<std::string> InstanceLines(
     const json::Value& answer, const std::vector<std::string>& canaries,
     const std::vector<std::string>& suspected);
 
-// The released forms, which take JSON.
-[[deprecated]] inline std::vector<std::string> WhyJobLines(
-    const Workload& job, const json::Value& definition,
-    const json::Value& history) {
-  return WhyJobLines(job, client::As<client::Job>(definition),
-                     client::As<client::RunList>(history));
-}
-
 }  // namespace quorate::cli
 
 #endif  // QUORATE_CORE_CLI_WORKLOADS_WORKLOAD_VIEWS_H_

@@ -134,22 +134,12 @@ TEST(LineSplitter, JoinsPiecesAndBoundsALine) {
   EXPECT_EQ(splitter.Flush(), std::vector<std::string>{"x"});
 }
 
-TEST(History, ARollbackSkipsScalingAndKeepsTheInstances) {
-  const json::Value::Array versions = json::Parse(R"([
-      {"id":"/a","version":"4","cmd":"new","instances":5},
-      {"id":"/a","version":"3","cmd":"new","instances":2},
-      {"id":"/a","version":"2","cmd":"old","instances":2},
-      {"id":"/a","version":"1","cmd":"older","instances":1}])")
-                                          .value()
-                                          .items();
-  const json::Value target = RollbackTarget(versions, "").value();
-  EXPECT_EQ(target["cmd"].AsString(), "old");
-  EXPECT_EQ(target["instances"].AsInt(), 5);
-  EXPECT_EQ(RollbackTarget(versions, "1").value()["cmd"].AsString(), "older");
-  EXPECT_TRUE(absl::IsNotFound(RollbackTarget(versions, "9").status()));
-  EXPECT_TRUE(absl::IsNotFound(
-      RollbackTarget({versions[0], versions[1]}, "").status()));
-  EXPECT_TRUE(HistoryLines(versions)[2].ends_with(R"(/cmd: "old" -> "new")"));
+TEST(History, NamesTheFieldThatAVersionHasChanged) {
+  const auto versions = json::Parse(R"([
+      {"id":"/a","version":"2","cmd":"new"},
+      {"id":"/a","version":"1","cmd":"old"}])");
+  EXPECT_TRUE(HistoryLines(versions.value().items())[1].ends_with(
+      R"(/cmd: "old" -> "new")"));
 }
 
 TEST(History, ShowsWhereLongValuesDiffer) {
@@ -158,33 +148,6 @@ TEST(History, ShowsWhereLongValuesDiffer) {
       {"id":"/a","cmd":"exec /opt/shop/bin/server --port=80 --workers=4"}])");
   EXPECT_TRUE(HistoryLines(versions.value().items())[1].ends_with(
       R"(/cmd: ...rt=80 --workers=4" -> ...rt=80 --workers=8")"));
-}
-
-TEST(History, ARollbackSkipsAVersionThatWasUndone) {
-  const auto target = [](const char* text) {
-    return RollbackTarget(json::Parse(text).value().items(), "");
-  };
-  // Version 3 failed, 4 undid it, and 5 is a restart.
-  EXPECT_EQ(target(R"([
-      {"version":"5","cmd":"good","versionInfo":{"lastConfigChangeAt":"5"}},
-      {"version":"4","cmd":"good","versionInfo":{"lastConfigChangeAt":"2"}},
-      {"version":"3","cmd":"typo"}, {"version":"2","cmd":"good"},
-      {"version":"1","cmd":"old"}])")
-                .value()["cmd"]
-                .AsString(),
-            "old");
-  // Version 3 was deployed on purpose.
-  EXPECT_EQ(target(R"([
-      {"version":"3","cmd":"a","versionInfo":{"lastConfigChangeAt":"3"}},
-      {"version":"2","cmd":"b"}, {"version":"1","cmd":"a"}])")
-                .value()["cmd"]
-                .AsString(),
-            "b");
-  EXPECT_TRUE(absl::IsFailedPrecondition(target(R"([
-      {"version":"3","containers":[{"name":"good"}]},
-      {"version":"2","containers":[{"name":"typo"}]},
-      {"version":"1","containers":[{"name":"good"}]}])")
-                                             .status()));
 }
 
 }  // namespace

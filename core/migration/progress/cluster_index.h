@@ -75,10 +75,6 @@ struct Migration {
 
 // True if the dotted `version` is at least major.minor.
 bool IsAtLeast(absl::string_view version, int major, int minor);
-[[deprecated]] inline bool IsAtLeast(const json::Value& version, int major,
-                                     int minor) {
-  return IsAtLeast(version.AsString(), major, minor);
-}
 
 }  // namespace quorate::migration
 

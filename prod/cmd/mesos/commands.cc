@@ -149,7 +149,6 @@ const Subcommand kCommands[] = {
 };
 // clang-format on
 
-// The tests of 3.1 to 3.3 look here for the spellings that their manuals use.
 constexpr char kCommonHelp[] = R"(
 In Mesos' terms, a project is a group, a service is an app, an instance is a
 task, and a host is an agent. Most commands for a service take any app or pod.
@@ -174,9 +173,7 @@ flags
 
 A TIME is written like 30s, 10m, 1h30m, 1d or 2w.
 
-Flags keep their older spellings with underscores, such as --ca_hash, --dns_env,
---floating_address, --haproxy_port, --host_is_off, --ignore_apps, --mark_gone,
---leave_volumes, --move_volumes, --password_file, --secret_env and --work_dir.
+A flag may have underscores in place of its hyphens, as in --work_dir.
 
 exit status
   0  done

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/cli/commands/names.h"
 #include "core/cli/commands/service_names.h"
 #include "core/cli/table.h"
 #include "core/cli/workloads/event_views.h"
@@ -17,7 +18,6 @@
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/version.h"
 #include "io/status_macros.h"
-#include "prod/cmd/mesos/names.h"
 
 namespace quorate::prod {
 namespace {
@@ -58,9 +58,9 @@ void AskForHistory(Session& session, Session::Client* framework,
   // A framework that refuses the user has nothing that the user may see.
   if (client::IsDenied(list.status())) return all.denial.Update(list.status());
   if (client::HttpStatusOf(list.status()) == 404) {
-    return all.error.Update(absl::UnimplementedError(absl::StrCat(
-        "the leader of the framework at ", framework->server().ToString(),
-        " keeps no history; upgrade it")));
+    return all.error.Update(absl::UnimplementedError(
+        absl::StrCat("the leader of the framework at ",
+                     framework->server().ToString(), " keeps no history")));
   }
   if (!list.ok()) return all.error.Update(list.status());
   all.answered = true;
@@ -157,7 +157,7 @@ std::string ParseSubjectOfEvents(Session& session) {
   const std::vector<std::string> words = session.Parse({kEventsUsage, 0, 1});
   if (all && !words.empty()) session.FailUsage("--all takes no NAME");
   if (!words.empty()) {
-    return ExpandServiceName(
+    return cli::commands::ExpandServiceName(
         session, cli::commands::ServiceIfReplica(session, words.front()));
   }
   if (all || !session.ShowsToPerson() ||
@@ -179,7 +179,8 @@ void FailIfUnknown(Session& session, const std::string& name) {
         "no event that you may read has ever named this host; check its "
         "spelling with 'mesos agents'");
   }
-  const absl::Status found = FindWorkload(session, name).status();
+  const absl::Status found =
+      cli::commands::FindWorkload(session, name).status();
   if (found.ok()) return;
   session.Fail(absl::StrCat("no event has this name, and ", found.message(),
                             "\nFor a host, write host:NAME."));
@@ -290,7 +291,7 @@ bool AddPastTasks(Session& session, const std::vector<std::string>& full_names,
 
 absl::StatusOr<std::vector<client::PastEvent>> FetchEndedTasks(
     Session& session, const std::string& name) {
-  const std::string expanded = ExpandServiceName(session, name);
+  const std::string expanded = cli::commands::ExpandServiceName(session, name);
   MergedHistory all = FetchHistory(
       session, expanded, absl::StrCat("&tasks=true&limit=", kMaxEventLines));
   if (!all.error.ok()) return all.error;

@@ -161,8 +161,6 @@ void RunHttpsCommand(Session& session) {
   }
   const auto list =
       session.Check(session.AskMarathon<client::CertificateList>(request));
-  if (!flags.wildcards.value_or("").empty() && list.wildcards.empty())
-    session.Fail("this Marathon has ignored --wildcards; upgrade it");
   session.Show(list.source, {AcmeServerLine(list)});
 }
 

@@ -146,7 +146,7 @@ class LoginCommand {
                               Opens(tunnels, members[0]);
     if (print_ && !uses_tunnels) {
       session_.Fail(
-          "--print needs a cluster from 'mesos init' of version 3.3 or later; "
+          "--print needs a cluster from 'mesos init'; "
           "log in without it, and run 'mesos security token create'");
     }
     io::Network& below = uses_tunnels ? tunnels : plain.network();

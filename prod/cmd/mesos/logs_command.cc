@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "core/cli/commands/cluster_commands.h"
 #include "core/cli/commands/host_names.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/project_commands.h"
@@ -30,10 +31,8 @@
 #include "core/wire/project_jobs/names.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/agent_login.h"
-#include "prod/cmd/mesos/cluster_commands.h"
 #include "prod/cmd/mesos/events_command.h"
 #include "prod/cmd/mesos/logs_output.h"
-#include "prod/cmd/mesos/names.h"
 
 namespace quorate::prod {
 namespace {
@@ -202,7 +201,7 @@ class LogsCommand {
     if (!selection.owner.starts_with('/') ||
         !std::ranges::all_of(selection.tasks, MayBeOfScheduledService))
       return;
-    const auto app = FindWorkload(session_, selection.owner);
+    const auto app = cli::commands::FindWorkload(session_, selection.owner);
     if (!app.ok()) return;
     const cli::Workload job = cli::commands::RunsOf(session_, *app);
     if (!job.is_job()) return;
@@ -260,9 +259,10 @@ class LogsCommand {
   // The frameworks are asked about the services whose tasks the masters do not
   // show.
   absl::StatusOr<cli::Selection> SelectServices() {
-    const cli::State state = session_.HasMaster()
-                                 ? FetchState(session_).value_or(cli::State())
-                                 : cli::State();
+    const cli::State state =
+        session_.HasMaster()
+            ? cli::commands::FetchState(session_).value_or(cli::State())
+            : cli::State();
     cli::Selection all = {owner_, cli::TasksOfOwners(state, services_.names)};
     std::set<std::string> shown;
     for (const cli::TaskSummary& task : all.tasks)
@@ -336,7 +336,7 @@ class LogsCommand {
     LogsOutput::Origin origin;
     std::optional<uint64_t> tail;
     size_t section = 0;
-    // A server of 3.2 or earlier has only plain files, which `reader` copies.
+    // The original Mesos has only plain files, which `reader` copies.
     bool is_plain = false;
     std::optional<cli::LogReader> reader;
     bool has_output = false;
@@ -347,15 +347,17 @@ class LogsCommand {
     if (!services_.names.empty()) return SelectServices();
     absl::StatusOr<cli::Selection> selection = absl::NotFoundError("");
     if (!uses_frameworks_ && session_.HasMaster()) {
-      const absl::StatusOr<cli::State> state = FetchState(session_);
-      selection = state.ok() ? SelectAtMasters(session_, *state, query_)
-                             : state.status();
+      const absl::StatusOr<cli::State> state =
+          cli::commands::FetchState(session_);
+      selection = state.ok()
+                      ? cli::commands::SelectAtMasters(session_, *state, query_)
+                      : state.status();
       uses_masters_ |= selection.ok();
     }
     if (!uses_masters_ && !absl::IsInvalidArgument(selection.status()) &&
         query_.framework.empty()) {
       absl::StatusOr<cli::Selection> known =
-          SelectAtFrameworks(session_, query_.task);
+          cli::commands::SelectAtFrameworks(session_, query_.task);
       if (known.ok() && known->owner.empty() && known->tasks.empty() &&
           seen_.empty()) {
         known = absl::NotFoundError(absl::StrCat(
@@ -620,8 +622,7 @@ class LogsCommand {
     session_.Note(cli::Printable(absl::StrCat(
         "cannot read the output of task ", copy.task.id, ": ", result.message(),
         " (on ", session_.HostName(copy.task.host), ")",
-        is_old ? "; upgrade the cluster, or leave out --since, --until, "
-                 "--search and --timestamps"
+        is_old ? "; leave out --since, --until, --search and --timestamps"
                : "")));
     return true;
   }

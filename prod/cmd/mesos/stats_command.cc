@@ -214,17 +214,12 @@ class StatsCommand {
       const absl::StatusOr<http::Response>& response) {
     if (response.ok() && response->status == 403)
       return absl::PermissionDeniedError(response->body);
-    // A Marathon or a Chronos of 3.2 lists the routes that it has.
-    if (response.ok() && response->status == 404 &&
-        absl::StrContains(response->body, "usage or usage-history"))
-      return absl::UnimplementedError(server.ToString() +
-                                      " does not relay usage; upgrade it");
     if (!response.ok() || response->status != 200)
       return cli::ParseReply(server.ToString(), response, nullptr);
     absl::StatusOr<json::Value> answer = json::Parse(response->body);
     if (!answer.ok() || answer->is_object()) return answer;
     return absl::UnimplementedError(
-        "it or the leading master does not measure usage; upgrade it");
+        "it or the leading master does not measure usage");
   }
 
   bool ForgetAnswersWithoutRate() {

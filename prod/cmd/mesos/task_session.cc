@@ -16,7 +16,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/api/nested_calls.h"
+#include "core/cli/commands/cluster_commands.h"
 #include "core/cli/commands/host_names.h"
+#include "core/cli/commands/names.h"
 #include "core/cli/commands/service_names.h"
 #include "core/cli/table.h"
 #include "core/client/refusal.h"
@@ -24,8 +26,6 @@
 #include "core/problems/remedies.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/agent_login.h"
-#include "prod/cmd/mesos/cluster_commands.h"
-#include "prod/cmd/mesos/names.h"
 #include "prod/runtime/posix.h"
 
 namespace quorate::prod {
@@ -80,13 +80,13 @@ absl::StatusOr<cli::FoundTask> Locate(const cli::TaskSummary& task,
 // The masters hide a team's task if others have the same user.
 absl::StatusOr<cli::Selection> SelectToEnter(Session& session,
                                              const cli::TaskQuery& query) {
-  auto selection =
-      SelectAtMasters(session, session.Check(FetchState(session)), query);
+  auto selection = cli::commands::SelectAtMasters(
+      session, session.Check(cli::commands::FetchState(session)), query);
   if (!absl::IsNotFound(selection.status()) || !query.framework.empty() ||
       session.authorization().empty()) {
     return selection;
   }
-  const auto known = SelectAtFrameworks(session, query.task);
+  const auto known = cli::commands::SelectAtFrameworks(session, query.task);
   return known.ok() && !known->tasks.empty() ? known : selection;
 }
 
@@ -202,17 +202,17 @@ absl::StatusOr<int> TaskSession::Run(const cli::TaskSummary& task,
   if (streams_.tty && streams_.input >= 0) MakeTerminalRaw();
   client_.emplace(
       session_.environment(),
-      cli::ExecClient::Options{.agent = location.agent,
-                               .parent = location.container,
-                               .arguments = launch_spec::EncodeExec(request),
-                               .interactive = streams_.input >= 0,
-                               .terminal = streams_.tty
-                                               ? std::optional(TerminalSize())
-                                               : std::nullopt,
-                               .term = term != nullptr ? term : "xterm",
-                               .timeout = session_.timeout(),
-                               .authorization = login.authorization()},
-      cli::ExecClient::Callbacks{
+      exec::ExecClient::Options{.agent = location.agent,
+                                .parent = location.container,
+                                .arguments = launch_spec::EncodeExec(request),
+                                .interactive = streams_.input >= 0,
+                                .terminal = streams_.tty
+                                                ? std::optional(TerminalSize())
+                                                : std::nullopt,
+                                .term = term != nullptr ? term : "xterm",
+                                .timeout = session_.timeout(),
+                                .authorization = login.authorization()},
+      exec::ExecClient::Callbacks{
           .on_output = [this](auto to, auto bytes) { OnOutput(to, bytes); },
           .on_writable = [this] { ReadInput(); },
           .on_done = [this](const auto& end) { End(end); }});
@@ -226,11 +226,6 @@ absl::StatusOr<int> TaskSession::Run(const cli::TaskSummary& task,
   }
   client_.reset();
   streams_.input = -1;
-  // An agent of release 3.1 tries to run that program, and names it.
-  if (absl::StrContains(result_->status().message(), launch_spec::kExecProgram))
-    return absl::UnimplementedError(
-        "the task's agent is too old for this command or its flags; upgrade "
-        "it");
   return *result_;
 }
 

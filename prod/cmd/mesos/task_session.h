@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "core/cli/tasks/exec_client.h"
 #include "core/cli/workloads/task_selection.h"
+#include "core/exec/exec_client.h"
 #include "core/launch_spec/exec_request.h"
 #include "prod/cmd/mesos/session.h"
 
@@ -58,7 +58,7 @@ class TaskSession {
 
   Session& session_;
   Streams streams_;
-  std::optional<cli::ExecClient> client_;
+  std::optional<exec::ExecClient> client_;
   std::optional<absl::StatusOr<int>> result_;
   std::unique_ptr<io::WorkQueue> work_queue_;
   bool reading_ = false;

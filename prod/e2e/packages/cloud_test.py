@@ -94,7 +94,7 @@ class CloudTest(unittest.TestCase):
     def use_a_credential_helper(self):
         self.deploy("ecr", COMPOSE % f"{self.ecr.address}/app")
         self.mesos(f"registry login {self.ecr.address} --username=old "
-                   "--no_check", stdin="expired")
+                   "--no-check", stdin="expired")
         newer = app("/newer", {"image": f"{self.ecr.address}/app:2"})
         self.assertIn("refused the login",
                       self.mesos("deploy -", stdin=newer, status=ANY_FAILURE))

@@ -170,7 +170,7 @@ class OneAddressTest(unittest.TestCase):
 
     def reboot_without_the_registry(self):
         self.mesos(f"registry login {self.front.address} --username=new "
-                   "--no_check", stdin="renewed")
+                   "--no-check", stdin="renewed")
         self.front.inject(REFUSED_LOGIN)
         self.site.shut_down(self.hosts[1])
         self.site.power_on(self.hosts[1])

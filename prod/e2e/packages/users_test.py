@@ -56,7 +56,7 @@ class UsersTest(unittest.TestCase):
         typo = BOB + f"echo typo | {LOGIN} --team=shop"
         self.assertIn("refused the username or", self.refused(typo))
         self.assertNotIn(PRIVATE, self.sh("mesos registry list"))
-        self.sh(typo + " --no_check")
+        self.sh(typo + " --no-check")
         self.assertIn("refused the login", self.refused(deploy))
         self.sh(BOB + f"echo {registry.PASSWORD} | {LOGIN} --team=shop")
         self.sh(f"({deploy}) & mesos user add ann --right=administer; wait $!")

@@ -22,7 +22,7 @@ struct Entry {
 };
 
 const Entry kEntries[] = {
-    {{"registry login --username=u --no_check chores.test"},
+    {{"registry login --username=u --no-check chores.test"},
      "registry logout chores.test",
      "/ui/registries",
      "chores.test"},

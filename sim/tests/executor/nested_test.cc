@@ -12,8 +12,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/json.h"
-#include "core/cli/tasks/exec_client.h"
 #include "core/cli/tasks/log_reader.h"
+#include "core/exec/exec_client.h"
 #include "sim/tests/executor/executor_world.h"
 
 namespace quorate::sim {
@@ -57,13 +57,13 @@ class NestedTest : public ::testing::Test {
   }
 
   void Exec(const std::string& script, bool interactive = false) {
-    exec_ = std::make_unique<cli::ExecClient>(
+    exec_ = std::make_unique<exec::ExecClient>(
         w.master().environment(),
-        cli::ExecClient::Options{.agent = w.options.bind,
-                                 .parent = parent_,
-                                 .arguments = {"/bin/sh", "-c", script},
-                                 .interactive = interactive},
-        cli::ExecClient::Callbacks{
+        exec::ExecClient::Options{.agent = w.options.bind,
+                                  .parent = parent_,
+                                  .arguments = {"/bin/sh", "-c", script},
+                                  .interactive = interactive},
+        exec::ExecClient::Callbacks{
             .on_output = [this](auto, auto bytes) { Print(bytes); },
             .on_writable = [this] { writable_ = true; },
             .on_done = [this](const auto& status) { result_ = status; }});
@@ -96,7 +96,7 @@ class NestedTest : public ::testing::Test {
 
   ExecutorWorld w;
   mesos::v1::ContainerID parent_;
-  std::unique_ptr<cli::ExecClient> exec_;
+  std::unique_ptr<exec::ExecClient> exec_;
   std::unique_ptr<cli::LogReader> logs_;
   std::string output_;
   bool writable_ = false;

@@ -108,8 +108,7 @@ bool ReportSchedule(Session& session, const StoredSchedule& schedule) {
                    .headers = {{"Content-Type", "application/json"}},
                    .body = body})
           .status();
-  // A master of version 3.1 lacks the route.
-  if (sent.ok() || absl::IsNotFound(sent)) return true;
+  if (sent.ok()) return true;
   session.Note(absl::StrCat(
       "warning: the masters have not learned of this",
       schedule.every_seconds == 0 ? ", so repeat it later: " : " yet: ",

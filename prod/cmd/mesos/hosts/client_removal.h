@@ -1,5 +1,5 @@
 // The steps of `mesos leave` as the command runs them itself, which it does
-// while the leading master or Marathon is of version 3.1.
+// if Marathon cannot take part in a stored removal.
 
 #ifndef QUORATE_PROD_CMD_MESOS_HOSTS_CLIENT_REMOVAL_H_
 #define QUORATE_PROD_CMD_MESOS_HOSTS_CLIENT_REMOVAL_H_

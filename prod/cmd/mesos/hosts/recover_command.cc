@@ -53,11 +53,7 @@ It leaves a log alone that has a majority. If it is interrupted, run it again.
 struct SeenLeaders {
   static constexpr char kSubject[] = "the leaders that the agents see";
   std::vector<std::string> names;
-  std::vector<std::string> old_hosts;
-  void Read(const client::Field& field) {
-    field.Required("leaders", names);
-    field.Required("old_hosts", old_hosts);
-  }
+  void Read(const client::Field& field) { field.Required("leaders", names); }
 };
 
 class LocalRecovery final : public log_tool::RecoveringHost {
@@ -109,7 +105,6 @@ class LocalRecovery final : public log_tool::RecoveringHost {
     const auto answer = client::DecodeText<SeenLeaders>(cluster_.AskServer(
         {ip_, hosts::kMasterPort}, {.target = "/join/recovery"}));
     RETURN_IF_ERROR(answer.status());
-    old_hosts_ = answer->old_hosts;
     return answer->names;
   }
 
@@ -117,12 +112,6 @@ class LocalRecovery final : public log_tool::RecoveringHost {
     for (const absl::string_view line :
          absl::StrSplit(consequences, '\n', absl::SkipEmpty())) {
       session_.Progress(line);
-    }
-    if (!old_hosts_.empty()) {
-      session_.Progress(absl::StrCat(
-          "The agents of ", absl::StrJoin(old_hosts_, ", "),
-          " are of release 3.1. They cannot tell whether they still follow "
-          "those masters, and will not stop them; see their journals first."));
     }
     if (yes_ || session_.shell().Confirm("Continue?") == true)
       return absl::OkStatus();
@@ -187,7 +176,6 @@ class LocalRecovery final : public log_tool::RecoveringHost {
   std::vector<log_tool::HostLog> logs_;
   std::vector<std::string> ips_ = {ip_};
   std::set<std::string> silent_ips_;
-  std::vector<std::string> old_hosts_;
 };
 
 LocalMember SurvivingMaster(Session& session) {
