@@ -66,7 +66,7 @@ SCENARIO(BuiltImages, AreComparedWithTheirSourcesInADryRun) {
   s.Expect(s.Copies(), "111");
 }
 
-SCENARIO(BuiltImages, GetNoStrangersBaseInPlaceOfTheRegistrys) {
+SCENARIO(BuiltImages, NeverGetAnUntrustedBaseImage) {
   BuiltBlog s(world);
   s.stack.mesos.default_registry = "registry.test";
   s.stack.mesos.files["/blog/compose.yaml"] =
