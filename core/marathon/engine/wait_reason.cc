@@ -276,10 +276,17 @@ std::string OtherStepReason(const State& state, const Workload& workload) {
     if (state.deployments.contains(id))
       return StrCat("its deployment waits for deployment ", id);
   }
-  return std::ranges::binary_search(plan->steps.at(step), workload.id, {},
-                                    &Action::id)
-             ? ""
-             : "its deployment is at another step";
+  const Step& actions = plan->steps.at(step);
+  if (std::ranges::binary_search(actions, workload.id, {}, &Action::id))
+    return "";
+  // Only the user can end such a wait, as for the former self of a renamed app.
+  for (const Action& action : actions) {
+    const Workload* other = state.FindWorkload(action.id);
+    const std::string reason = other ? SharedPathReason(*other) : "";
+    if (!reason.empty())
+      return StrCat("its deployment waits for ", action.id, ": ", reason);
+  }
+  return "its deployment is at another step";
 }
 
 std::string HoldReason(const Workload& workload) {
