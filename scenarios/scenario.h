@@ -45,11 +45,11 @@ inline constexpr char kFaultPhaseStream[] = "storm";
 // The latencies of the network.
 inline constexpr char kNetworkStream[] = "weather";
 
-// A scripted scenario, which sets `story`, or a swarm, which sets `draw` to
+// A scripted scenario, which sets `script`, or a swarm, which sets `draw` to
 // draw a plan from the seed and `swarm` to run that plan.
 struct Scenario {
   std::string name;  // "Log.SurvivesCrashes"
-  std::function<void(sim::World&)> story;
+  std::function<void(sim::World&)> script;
   std::function<sim::Plan(uint64_t seed)> draw;
   std::function<void(sim::World&, const sim::Plan&)> swarm;
   // Where the scenario is defined. The comment above that line describes it.

@@ -182,9 +182,9 @@ class Followers {
     Check(bind(listener, generic, length) == 0, "bind");
     Check(getsockname(listener, generic, &length) == 0, "getsockname");
     // A follower that fails before it connects ends the leader too.
-    const timeval patience{.tv_sec = 60, .tv_usec = 0};
-    Check(setsockopt(listener, SOL_SOCKET, SO_RCVTIMEO, &patience,
-                     sizeof(patience)) == 0,
+    const timeval wait_limit{.tv_sec = 60, .tv_usec = 0};
+    Check(setsockopt(listener, SOL_SOCKET, SO_RCVTIMEO, &wait_limit,
+                     sizeof(wait_limit)) == 0,
           "SO_RCVTIMEO");
     const int waiting = static_cast<int>(options.replicas);
     Check(listen(listener, waiting) == 0, "listen");

@@ -17,8 +17,8 @@ std::string Only(absl::string_view name) {
   return absl::StrCat("{\"values\": [\"", name, "\"]}");
 }
 
-std::string Rule(Action action, absl::string_view principal,
-                 absl::string_view objects) {
+std::string RuleText(Action action, absl::string_view principal,
+                     absl::string_view objects) {
   return absl::StrCat("{\"principals\": ", Only(principal), ", \"",
                       ObjectsName(action), "\": ", objects, "}");
 }
@@ -26,17 +26,17 @@ std::string Rule(Action action, absl::string_view principal,
 std::vector<std::string> RulesFor(Action action) {
   std::vector<std::string> rules;
   if (action != Action::kRegisterAgent) {
-    rules.push_back(Rule(action, "admin", kAny));
+    rules.push_back(RuleText(action, "admin", kAny));
   }
   // An agent's --resources may hold static reservations.
   if (action == Action::kRegisterAgent || action == Action::kReserveResources) {
-    rules.push_back(Rule(action, "agent", kAny));
+    rules.push_back(RuleText(action, "agent", kAny));
   }
   if (action == Action::kGetEndpoint) {
-    rules.push_back(Rule(action, kScraper, Only("/metrics/snapshot")));
+    rules.push_back(RuleText(action, kScraper, Only("/metrics/snapshot")));
   }
   if (action == Action::kViewContainer) {
-    rules.push_back(Rule(action, kScraper, kAny));
+    rules.push_back(RuleText(action, kScraper, kAny));
   }
   for (const char* framework : kFrameworks) {
     switch (action) {
@@ -50,15 +50,15 @@ std::vector<std::string> RulesFor(Action action) {
       case Action::kViewContainer:
       case Action::kViewFramework:
       case Action::kViewTask:
-        rules.push_back(Rule(action, framework, kAny));
+        rules.push_back(RuleText(action, framework, kAny));
         break;
       case Action::kGetEndpoint:
-        rules.push_back(Rule(action, framework, Only("/containers")));
+        rules.push_back(RuleText(action, framework, Only("/containers")));
         break;
       case Action::kUnreserveResources:
       case Action::kDestroyVolume:
       case Action::kTeardownFramework:
-        rules.push_back(Rule(action, framework, Only(framework)));
+        rules.push_back(RuleText(action, framework, Only(framework)));
         break;
       default:
         break;

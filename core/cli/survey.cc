@@ -163,7 +163,7 @@ void Survey::FinishIfDone(bool leader_found) {
   if (all) return Finish();
   if (!leader_found || !options_.until_leader || impatient_) return;
   impatient_ = true;
-  patience_ = clock_.RunAfter(kPatience, [this] { Finish(); });
+  wait_limit_ = clock_.RunAfter(kWaitLimit, [this] { Finish(); });
 }
 
 void Survey::Finish() {

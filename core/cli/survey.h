@@ -48,7 +48,7 @@ class Survey {
     std::vector<io::Endpoint> masters;
     // Applies to each master.
     io::Duration timeout = std::chrono::seconds(5);
-    // Ends the survey kPatience after a master reports that it leads.
+    // Ends the survey kWaitLimit after a master reports that it leads.
     bool until_leader = false;
     std::string authorization = {};  // The header's value, or empty.
     // Asks no further masters, and ends with the first valid response. An
@@ -62,7 +62,7 @@ class Survey {
   static constexpr size_t kMaxMasters = 100;
   // With until_leader: the time left for a second leader, or a master of
   // another cluster, to respond.
-  static constexpr io::Duration kPatience = std::chrono::milliseconds(300);
+  static constexpr io::Duration kWaitLimit = std::chrono::milliseconds(300);
 
   // `clock` and `network` outlive the survey. `done` is never called from the
   // constructor, and may destroy the survey.
@@ -92,7 +92,7 @@ class Survey {
   std::map<io::Endpoint, Question> questions_;
   bool finished_ = false;
   bool impatient_ = false;
-  io::Timer patience_;
+  io::Timer wait_limit_;
 };
 
 // The leader and the members that the report names.

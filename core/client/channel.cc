@@ -69,7 +69,7 @@ void Channel::Send(http::Request request, Retry retry, Done done) {
     request_.headers.Set("Authorization", options_.authorization);
   }
   retry_ = retry;
-  deadline_ = transport_.clock->Now() + kPatience;
+  deadline_ = transport_.clock->Now() + kWaitLimit;
   failures_ = redirects_ = 0;
   last_refusal_.reset();
   Attempt();

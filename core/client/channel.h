@@ -59,12 +59,12 @@ bool IsTooOld(const absl::Status& error);
 
 class Channel {
  public:
-  static constexpr io::Duration kPatience = std::chrono::seconds(30);
+  static constexpr io::Duration kWaitLimit = std::chrono::seconds(30);
 
   enum class Retry {
     kNever,  // For a change, which may have taken effect without an answer.
     kEachInstance,
-    // Also goes on for kPatience if the service has ever answered.
+    // Also goes on for kWaitLimit if the service has ever answered.
     kThroughFailover,
   };
 

@@ -244,7 +244,7 @@ class Watcher::Session {
     next_read_.Cancel();
     if (following_) {
       watcher_.awaited_since_ = clock_.Now();
-      watcher_.patience_ = clock_.RunAfter(
+      watcher_.wait_limit_ = clock_.RunAfter(
           original_ ? kResponseTimeout : watcher_.TimeUntilRival(),
           [&watcher = watcher_] { watcher.OnSilence(); });
     }
@@ -462,7 +462,7 @@ std::unique_ptr<Watcher::Session> Watcher::NewSession() {
 void Watcher::Connect() {
   if (!awaited_since_) awaited_since_ = clock_.Now();
   session_ = NewSession();
-  patience_ = clock_.RunAfter(TimeUntilRival(), [this] { OnSilence(); });
+  wait_limit_ = clock_.RunAfter(TimeUntilRival(), [this] { OnSilence(); });
 }
 
 // Every instance relays to the leader, so each rival adds to the work of a slow
@@ -471,7 +471,7 @@ void Watcher::Connect() {
 io::Duration Watcher::TimeUntilRival() const {
   const io::Instant now = clock_.Now();
   const io::Duration silence = now - awaited_since_.value_or(now);
-  return std::clamp(std::max(2 * answer_time_, silence / 10), kPatience,
+  return std::clamp(std::max(2 * answer_time_, silence / 10), kWaitLimit,
                     kResponseTimeout);
 }
 
@@ -482,14 +482,14 @@ void Watcher::OnSilence() {
   }
   // A rival that has subscribed is reading all services, which may take long.
   if (!rival_ || !rival_->subscribed()) rival_ = NewSession();
-  patience_ = clock_.RunAfter(TimeUntilRival(), [this] { OnSilence(); });
+  wait_limit_ = clock_.RunAfter(TimeUntilRival(), [this] { OnSilence(); });
 }
 
 void Watcher::OnAnswer(Session& session) {
   awaited_since_.reset();
   answered_at_ = clock_.Now();
   answer_time_ = std::max(answer_time_ / 2, clock_.Now() - session.asked_at());
-  patience_.Cancel();
+  wait_limit_.Cancel();
   if (&session == rival_.get()) session_ = std::move(rival_);
   rival_.reset();
 }
@@ -516,7 +516,7 @@ void Watcher::OnFailure(Session& session, const absl::Status& status) {
     services_.clear();
     on_change_(services_);
   }
-  patience_.Cancel();
+  wait_limit_.Cancel();
   reconnect_ = clock_.RunAfter(kReconnectPause, [this] { Connect(); });
 }
 

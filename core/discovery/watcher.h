@@ -59,7 +59,7 @@ class Watcher {
   static constexpr io::Duration kProbeInterval = std::chrono::milliseconds(500);
   // After this time without an answer, another instance is tried as well. It
   // grows while the answers are slow, and during a long silence.
-  static constexpr io::Duration kPatience = std::chrono::milliseconds(500);
+  static constexpr io::Duration kWaitLimit = std::chrono::milliseconds(500);
   static constexpr io::Duration kConnectTimeout = std::chrono::seconds(2);
   static constexpr io::Duration kResponseTimeout = std::chrono::seconds(5);
   // Marathon sends a heartbeat every 10 s.
@@ -149,7 +149,7 @@ class Watcher {
   std::unique_ptr<Session> rival_;  // Only while `session_` is silent.
   std::optional<PendingPut> put_;
   io::Timer reconnect_;
-  io::Timer patience_;
+  io::Timer wait_limit_;
 };
 
 }  // namespace quorate::discovery

@@ -64,11 +64,11 @@ void AnnouncementDetector::Ask() {
     left_.reset();
   }
   asking_ = true;
-  const io::Duration patience = kAnswerTimeout * (1 << slow_masters_);
+  const io::Duration wait_limit = kAnswerTimeout * (1 << slow_masters_);
   // Only many detectors can fill a master's listen queue. Otherwise a master
   // that accepts no connection is dead.
   const io::Duration connect_timeout =
-      spread_ > kMaxPause ? patience : kAnswerTimeout;
+      spread_ > kMaxPause ? wait_limit : kAnswerTimeout;
   dialer_ = wire::NewDialer(
       environment_.clock(), environment_.network(), location_.masters[asked_],
       [this] {
@@ -81,13 +81,13 @@ void AnnouncementDetector::Ask() {
             cluster_id_.empty() && has_leader ? peer_cluster_ : cluster_id_;
         return mine;
       },
-      {.connect_timeout = connect_timeout, .handshake_timeout = patience},
+      {.connect_timeout = connect_timeout, .handshake_timeout = wait_limit},
       random_->Next(), this);
-  WaitFor(patience, "announces no leader");
+  WaitFor(wait_limit, "announces no leader");
 }
 
-void AnnouncementDetector::WaitFor(io::Duration patience, const char* what) {
-  patience_ = environment_.clock().RunAfter(patience, [this, what] {
+void AnnouncementDetector::WaitFor(io::Duration wait_limit, const char* what) {
+  wait_limit_ = environment_.clock().RunAfter(wait_limit, [this, what] {
     if (!dialer_->up() && slow_masters_ < kMaxDoublings) ++slow_masters_;
     AskNext(absl::StrCat("the master at ", location_.masters[asked_].ToString(),
                          " ", what));
@@ -106,7 +106,7 @@ void AnnouncementDetector::AskNext(const std::string& why) {
           : random_->Between(kMinPause, std::max(kMaxPause, spread_));
   // Ask destroys the old dialer later, because this may run inside its
   // callback.
-  patience_ = environment_.clock().RunAfter(pause, [this] { Ask(); });
+  wait_limit_ = environment_.clock().RunAfter(pause, [this] { Ask(); });
   if (!all || reported_ == "") return;
   LOG(WARNING) << "no master announces a leader; still trying";
   reported_ = "";

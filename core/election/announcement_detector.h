@@ -46,7 +46,7 @@ class AnnouncementDetector final : public Detector,
   void Ask();
   void AskNext(const std::string& why);
   void LeaveLeader(const LeaderAnnouncement& announcement);
-  void WaitFor(io::Duration patience, const char* what);
+  void WaitFor(io::Duration wait_limit, const char* what);
   void OnAnnouncement(const LeaderAnnouncement& announcement);
 
   io::Environment& environment_;
@@ -70,7 +70,7 @@ class AnnouncementDetector final : public Detector,
   bool knows_leader_ = false;
   bool has_announcement_ = false;  // From the current master.
   std::unique_ptr<wire::Dialer> dialer_;
-  io::Timer patience_;
+  io::Timer wait_limit_;
   // Consecutive masters that did not answer the handshake in time.
   int slow_masters_ = 0;
   // The time over which all detectors of the last master spread their moves.

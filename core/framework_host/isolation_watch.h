@@ -20,8 +20,8 @@ class IsolationWatch {
  public:
   static constexpr io::Duration kTick = std::chrono::seconds(1);
   // This is longer than a failover of the masters through ZooKeeper.
-  static constexpr io::Duration kFirstPatience = std::chrono::seconds(15);
-  static constexpr io::Duration kMaxPatience = std::chrono::hours(1);
+  static constexpr io::Duration kFirstTimeout = std::chrono::seconds(15);
+  static constexpr io::Duration kMaxWaitLimit = std::chrono::hours(1);
   static constexpr io::Duration kRecovery = std::chrono::minutes(1);
 
   void OnElected(io::Duration since_handover = {}) {
@@ -36,7 +36,7 @@ class IsolationWatch {
   void OnHandover();
 
  private:
-  io::Duration patience_ = kFirstPatience;
+  io::Duration wait_limit_ = kFirstTimeout;
   io::Duration waited_{};  // Before this term.
   io::Duration isolated_for_{};
   io::Duration well_for_{};

@@ -32,7 +32,7 @@ class Takeover final : public Transfer, private store::Candidate::Listener {
       : clock_(environment.clock()),
         began_(clock_.Now()),
         // The znode of an instance that was killed stays for one session.
-        leader_patience_(options.store.zk_session_timeout * 3 / 2),
+        leader_timeout_(options.store.zk_session_timeout * 3 / 2),
         remedy_for_members_(std::move(remedy_for_members)),
         use_(std::move(use)),
         done_(std::move(done)),
@@ -76,12 +76,12 @@ class Takeover final : public Transfer, private store::Candidate::Listener {
     }
     const io::Duration waited = clock_.Now() - began_;
     const std::optional<store::Instance> leader = candidate_.other_leader();
-    if (leader && waited > leader_patience_) {
+    if (leader && waited > leader_timeout_) {
       return absl::FailedPreconditionError(absl::StrCat(
           leader->name, " is running; stop all instances, and try again"));
     }
     const std::string problem = candidate_.problem();
-    if (waited < (problem.empty() ? kElectionTimeout : leader_patience_)) {
+    if (waited < (problem.empty() ? kElectionTimeout : leader_timeout_)) {
       return absl::OkStatus();
     }
     return absl::UnavailableError(problem.empty() ? "timed out" : problem);
@@ -101,7 +101,7 @@ class Takeover final : public Transfer, private store::Candidate::Listener {
 
   io::Clock& clock_;
   const io::Instant began_;
-  const io::Duration leader_patience_;
+  const io::Duration leader_timeout_;
   const std::string remedy_for_members_;
   const Use use_;
   OnStatus done_;

@@ -62,13 +62,13 @@ class TunnelServer {
 
 // A network whose connections pass through any of several TunnelServers. It
 // begins with the one that served last, and tries the next as well whenever one
-// fails or stays silent for kPatience.
+// fails or stays silent for kWaitLimit.
 //
 // Besides the usual errors, Connect reports Unauthenticated for status 401,
 // PermissionDenied for 403, and Unimplemented if the server has no tunnels.
 class TunnelNetwork final : public io::Network {
  public:
-  static constexpr io::Duration kPatience = std::chrono::milliseconds(250);
+  static constexpr io::Duration kWaitLimit = std::chrono::milliseconds(250);
 
   struct Options {
     std::vector<io::Endpoint> servers;  // At least one.

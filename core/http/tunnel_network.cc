@@ -46,7 +46,7 @@ class TunnelNetwork::Race final : public io::Connector {
       direct_ =
           direct->Connect(to_, timeout, std::bind_front(&Race::OnDirect, this));
     }
-    TryNextAfter(direct_ && !network.tunnel_won_last_ ? kPatience
+    TryNextAfter(direct_ && !network.tunnel_won_last_ ? kWaitLimit
                                                       : io::Duration::zero());
     deadline_ = network.clock_.RunAfter(timeout, [this] {
       Fail(absl::DeadlineExceededError(absl::StrCat(
@@ -119,14 +119,14 @@ class TunnelNetwork::Race final : public io::Connector {
 
   void TryNextAfter(io::Duration delay) {
     if (is_refused_ || attempts_.size() == limit_) return next_.Cancel();
-    if (attempts_.size() >= servers_.size()) delay = kPatience;
+    if (attempts_.size() >= servers_.size()) delay = kWaitLimit;
     next_ = network_.clock_.RunAfter(delay, [this] {
       Attempt& attempt = attempts_.emplace_back(
           *this, servers_[attempts_.size() % servers_.size()]);
       attempt.connector = network_.to_servers_.Connect(
           attempt.server, timeout_,
           std::bind_front(&Attempt::OnConnected, &attempt));
-      TryNextAfter(kPatience);
+      TryNextAfter(kWaitLimit);
     });
   }
 

@@ -35,8 +35,8 @@ constexpr io::Duration kReconcileInterval = seconds(30);
 constexpr io::Duration kTeardownTimeout = seconds(5);
 // How long the user waits for an explanation: without any offer, and after the
 // first offer that is too small, when others may still follow.
-constexpr io::Duration kNoOfferPatience = seconds(10);
-constexpr io::Duration kSmallOfferPatience = seconds(1);
+constexpr io::Duration kNoOfferTimeout = seconds(10);
+constexpr io::Duration kSmallOfferTimeout = seconds(1);
 
 absl::Status AddCapability(const std::string& name, FrameworkInfo* framework) {
   FrameworkInfo::Capability::Type type;
@@ -190,7 +190,7 @@ void Execute::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
       announced_ ? "Subscribed again with ID " : "Subscribed with ID ",
       id.value()));
   if (!std::exchange(announced_, true)) {
-    ExplainWaitAfter(kNoOfferPatience,
+    ExplainWaitAfter(kNoOfferTimeout,
                      absl::StrCat("no agent has offered resources to role '",
                                   options_.role, "' yet"));
   }
@@ -232,7 +232,7 @@ void Execute::Core::OnOffer(const Offer& offer) {
   Decline(offer.id());
   if (std::exchange(saw_small_offer_, true)) return;
   ExplainWaitAfter(
-      kSmallOfferPatience,
+      kSmallOfferTimeout,
       absl::StrCat("the offer from '", offer.hostname(), "' lacks ",
                    missing.ToText(), "; it has ", offered->ToText()));
 }

@@ -43,7 +43,7 @@ class RoomClient {
   void OnAdvice(const wire::RoomAdvice& advice);
 
  private:
-  struct Sighting {
+  struct Observation {
     int64_t launches = 0;
     bool has_waited = false;
   };
@@ -55,7 +55,7 @@ class RoomClient {
   io::Clock& clock_;
   CallQueue& calls_;
   Framework& framework_;
-  std::map<std::string, Sighting> seen_;  // At the latest tick, by id.
+  std::map<std::string, Observation> seen_;  // At the latest tick, by id.
   io::Instant lists_preemptible_until_;
   bool last_was_empty_ = true;
   bool is_ticking_ = false;

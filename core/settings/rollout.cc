@@ -104,7 +104,7 @@ SilentHosts FindSilentHosts(const Stored& stored, const Survey& survey) {
     const io::Instant since =
         std::max({*host.up_since, host.heard.value_or(survey.elected),
                   survey.stored_at});
-    if (survey.now - since > survey.patience + kMaxPingDelay) {
+    if (survey.now - since > survey.wait_limit + kMaxPingDelay) {
       silent.error = name +
                      " runs, but its mesos-renew does not report; start that "
                      "there, or see 'journalctl -u mesos-renew'";
@@ -121,7 +121,7 @@ std::optional<Stored> EndTurn(Stored stored, const Survey& survey) {
     if (host->second.report.finished() == stored.turn_id()) {
       error = host->second.report.error();
     } else if (survey.now - host->second.heard.value_or(survey.elected) <
-               kMaxSilentTurn + survey.patience) {
+               kMaxSilentTurn + survey.wait_limit) {
       return std::nullopt;
     }
   }
@@ -149,7 +149,7 @@ std::optional<Stored> EndChecks(const Stored& stored, const Survey& survey) {
   for (const auto& [name, host] : survey.hosts) {
     if (!survey.Answers(host)) continue;
     if (host.report.finished() != RunningChange(stored)->id()) {
-      if (survey.now - survey.stored_at > kMaxSilentTurn + survey.patience)
+      if (survey.now - survey.stored_at > kMaxSilentTurn + survey.wait_limit)
         return WithState(stored, Change::FAILED,
                          name +
                              " does not finish its check; see 'journalctl -u "
@@ -208,7 +208,7 @@ std::optional<Stored> BeginTurn(Stored stored, const Survey& survey,
   }
   // A program that has lost an election is back within this time.
   if (RunningChange(stored) == nullptr ||
-      (!obstacle.empty() && survey.now - survey.stored_at < survey.patience))
+      (!obstacle.empty() && survey.now - survey.stored_at < survey.wait_limit))
     return std::nullopt;
   if (!applying) return WithState(stored, Change::FAILED);
   if (const SilentHosts silent = FindSilentHosts(stored, survey);
@@ -252,7 +252,7 @@ std::optional<Stored> NextStep(const Stored& stored, const Survey& survey,
                                uint64_t id) {
   if (stored.has_turn()) return EndTurn(stored, survey);
   // A new leader cannot tell yet which hosts are off.
-  if (survey.now - survey.elected < survey.patience &&
+  if (survey.now - survey.elected < survey.wait_limit &&
       !std::ranges::all_of(
           survey.hosts,
           [](const auto& host) { return host.second.heard.has_value(); }))

@@ -45,10 +45,10 @@ struct Survey {
   // A master host is leaving, which may take a member out of the logs.
   bool master_leaves = false;
   // A host that has been silent for longer counts as off, unless it is up.
-  io::Duration patience = std::chrono::seconds(20);
+  io::Duration wait_limit = std::chrono::seconds(20);
 
   bool Answers(const HostState& host) const {
-    return host.heard && now - *host.heard <= patience;
+    return host.heard && now - *host.heard <= wait_limit;
   }
 };
 

@@ -88,7 +88,7 @@ std::vector<Difference> DifferencesOf(const Stored& stored,
   if (RunningChange(stored) != nullptr) return all;
   const Values values = ParseValues(stored.values());
   for (const auto& [name, host] : survey.hosts) {
-    if (host.heard || survey.now - survey.elected >= survey.patience)
+    if (host.heard || survey.now - survey.elected >= survey.wait_limit)
       AddOwnDifferences(stored, survey, name,
                         ValuesOfHost(values, name, host.is_master), all);
   }

@@ -61,16 +61,16 @@ absl::StatusOr<KeptSeed> ParseLine(absl::string_view line) {
     return absl::NotFoundError(
         absl::StrCat("no scenario is called '", words[0], "'"));
   }
-  kept.story = scenario->name;
+  kept.scenario = scenario->name;
   RETURN_IF_ERROR(ParseRun(words[1], &kept));
   const std::string settings =
       absl::StrJoin(words.begin() + 2, words.end(), ",");
   if (settings.empty() == (scenario->draw != nullptr)) {
     return absl::InvalidArgumentError(absl::StrCat(
-        kept.story, scenario->draw
-                        ? " is kept with its plan, as its failure prints it: "
-                          "the seed will draw another one some day"
-                        : " is a scripted scenario, which has no plan"));
+        kept.scenario,
+        scenario->draw ? " is kept with its plan, as its failure prints it: "
+                         "the seed will draw another one some day"
+                       : " is a scripted scenario, which has no plan"));
   }
   if (!scenario->draw) return kept;
   ASSIGN_OR_RETURN(kept.plan, ParsePlan(scenario->draw(kept.seed), settings));
@@ -115,7 +115,7 @@ void SayHowToKeep(const Scenario& scenario, uint64_t seed,
 }
 
 Outcome RunKeptSeed(const KeptSeed& kept) {
-  const Scenario& scenario = *FindScenario(kept.story);
+  const Scenario& scenario = *FindScenario(kept.scenario);
   if (!kept.extra_fault) {
     const sim::Plan* plan = kept.plan ? &*kept.plan : nullptr;
     return Run(scenario, kept.seed, {.plan = plan});

@@ -17,7 +17,7 @@
 namespace quorate::scenarios {
 
 struct KeptSeed {
-  std::string story;  // The name of the scenario.
+  std::string scenario;  // The name of the scenario.
   uint64_t seed = 0;
   std::optional<ExtraFault> extra_fault;
   std::optional<sim::Plan> plan;  // Set only for a swarm.

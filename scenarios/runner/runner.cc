@@ -333,7 +333,7 @@ std::vector<size_t> ScenariosOf(const Options& options) {
   }
   std::vector<size_t> scenarios;
   for (size_t i = 0; i < All().size(); ++i) {
-    const bool fits = options.extra_fault.empty() || All()[i].story;
+    const bool fits = options.extra_fault.empty() || All()[i].script;
     if (fits && Chosen(All()[i].name, wanted)) scenarios.push_back(i);
   }
   return scenarios;

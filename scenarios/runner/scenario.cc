@@ -86,7 +86,7 @@ Outcome Run(const Scenario& scenario, uint64_t seed,
   if (scenario.swarm) {
     scenario.swarm(world, plan);
   } else {
-    scenario.story(world);
+    scenario.script(world);
   }
   running_world = nullptr;
   Outcome outcome;

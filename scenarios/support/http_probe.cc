@@ -10,7 +10,7 @@
 namespace quorate::scenarios {
 namespace {
 
-constexpr io::Duration kPatience = std::chrono::seconds(5);
+constexpr io::Duration kWaitLimit = std::chrono::seconds(5);
 
 class Question final : public sim::Program {
  public:
@@ -19,7 +19,7 @@ class Question final : public sim::Program {
            std::shared_ptr<bool> done)
       : connection_(
             environment.clock(), environment.network(), std::move(to),
-            {.connect_timeout = kPatience, .response_timeout = kPatience}) {
+            {.connect_timeout = kWaitLimit, .response_timeout = kWaitLimit}) {
     http::Request request;
     request.target = target;
     connection_.Send(
@@ -54,7 +54,7 @@ HttpProbe::Answer HttpProbe::Get(const sim::Host& host,
                     return std::make_unique<Question>(environment, to, target,
                                                       answer, done);
                   });
-  world_.RunUntil([&] { return *done; }, 3 * kPatience);
+  world_.RunUntil([&] { return *done; }, 3 * kWaitLimit);
   process.Kill();
   return *answer;
 }

@@ -18,7 +18,7 @@ TEST(MutationTableTest, EachNameFindsItsMutation) {
 
 TEST(MutationTableTest, EachScenarioExists) {
   for (const Mutation& mutation : Mutations())
-    EXPECT_NE(FindScenario(mutation.story), nullptr) << mutation.story;
+    EXPECT_NE(FindScenario(mutation.scenario), nullptr) << mutation.scenario;
 }
 
 TEST(MutationTableTest, TheSwarmsDrawTheKnobsOfTheTable) {

@@ -494,12 +494,12 @@ std::optional<std::string> ParseMutationFlag(absl::string_view argument) {
 bool HasKnobs(const Mutation& mutation, uint64_t seed) {
   return std::ranges::all_of(mutation.knobs, [&](const char* knob) {
     return knob == nullptr ||
-           FindScenario(mutation.story)->draw(seed).at(knob) != 0;
+           FindScenario(mutation.scenario)->draw(seed).at(knob) != 0;
   });
 }
 
 Verdict Hunt(const Mutation& mutation, uint64_t max_seeds) {
-  const Scenario* scenario = FindScenario(mutation.story);
+  const Scenario* scenario = FindScenario(mutation.scenario);
   if (scenario == nullptr) return {std::nullopt, "its scenario does not exist"};
   std::string other;
   for (uint64_t seed = 1; seed <= max_seeds; ++seed) {

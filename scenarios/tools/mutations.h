@@ -20,9 +20,9 @@ struct Mutation {
 
   Bug bug;
   const char* name;
-  const char* story;  // The scenario that detects the mutation soonest.
-  const char* sees;   // A substring of the expected failure.
-  Knobs knobs = {};   // The knobs of a swarm that expose the mutation.
+  const char* scenario;  // The scenario that detects the mutation soonest.
+  const char* sees;      // A substring of the expected failure.
+  Knobs knobs = {};      // The knobs of a swarm that expose the mutation.
 };
 
 const std::vector<Mutation>& Mutations();

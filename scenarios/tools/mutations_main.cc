@@ -49,7 +49,8 @@ int main(int argc, char** argv) {
   FLAGS_minloglevel = google::FATAL;
   int survived = 0;
   for (const Mutation& mutation : Mutations()) {
-    if (!only.empty() && FindScenario(only) != FindScenario(mutation.story)) {
+    if (!only.empty() &&
+        FindScenario(only) != FindScenario(mutation.scenario)) {
       continue;
     }
     const Verdict verdict = Hunt(mutation, max_seeds);
@@ -57,7 +58,7 @@ int main(int argc, char** argv) {
     const std::string seeds =
         verdict.seed ? "seed " + std::to_string(*verdict.seed) : "NOT FOUND";
     std::printf("%-60s %-10s %-48s %s\n", mutation.name, seeds.c_str(),
-                mutation.story, verdict.finding.c_str());
+                mutation.scenario, verdict.finding.c_str());
     std::fflush(stdout);
   }
   std::printf("%zu mutations, %d survived\n", Mutations().size(), survived);

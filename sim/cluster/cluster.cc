@@ -21,7 +21,7 @@ constexpr io::Duration kSupervisorDelay = std::chrono::seconds(1);
 constexpr io::Duration kLongestRegistryWait = std::chrono::seconds(90);
 // An agent that is paused while it recovers must not take that for the end of
 // its executors.
-constexpr io::Duration kExecutorPatience = std::chrono::minutes(1);
+constexpr io::Duration kExecutorTimeout = std::chrono::minutes(1);
 // Short enough for a run to reach it.
 constexpr io::Duration kRecoveryTimeout = std::chrono::minutes(15);
 // With half of the disk free, sandboxes are removed within half a minute.
@@ -205,7 +205,7 @@ void Cluster::AddAgents() {
     flags.master = master_location();
     flags.resources = kAgentResources;
     flags.v0.enabled = options_.framework.v0.executor;
-    flags.executor_reregistration_timeout = kExecutorPatience;
+    flags.executor_reregistration_timeout = kExecutorTimeout;
     flags.recovery_timeout = kRecoveryTimeout;
     flags.gc_delay = kSandboxDelay;
     flags.disk_watch_interval = kDiskWatchInterval;

@@ -155,7 +155,7 @@ void ClusterChecks::GaveUp(MasterNode& master, absl::string_view reason) {
     return !agent.node->running() || agent.node->paused() ||
            !world_.network->Reaches(master.ip(), agent.node->ip()) ||
            !world_.network->Reaches(agent.node->ip(), master.ip()) ||
-           world_.now() - trouble <= SteadyLeader::kPatience;
+           world_.now() - trouble <= SteadyLeader::kWaitLimit;
   };
   const size_t lost = std::ranges::count_if(agents_, is_lost);
   if (master.running() && lost > 0 &&

@@ -79,8 +79,8 @@ Stream::Stream(Network& network, Process* client, Process* server,
                Link& forth, Link& back)
     : network_(network),
       id_(network.next_stream_++),
-      patience_(network.random_->Between(network.options_.min_stall,
-                                         network.options_.max_stall)),
+      wait_limit_(network.random_->Between(network.options_.min_stall,
+                                           network.options_.max_stall)),
       forth_(forth),
       back_(back),
       loses_first_bytes_(forth_.TakeLosesFirstBytes()) {
@@ -275,11 +275,11 @@ void Stream::Drop(int from) {
 
 // The kernel gives up at that time, whether or not the link is whole by then.
 bool Stream::IsOver(io::Instant sent) const {
-  return network_.world_.now() >= sent + patience_;
+  return network_.world_.now() >= sent + wait_limit_;
 }
 
 io::Duration Stream::UntilRepeat(io::Instant sent, Repeats* repeats) const {
-  return std::clamp(sent + patience_ - network_.world_.now(),
+  return std::clamp(sent + wait_limit_ - network_.world_.now(),
                     io::Duration::zero(), repeats->Next());
 }
 
@@ -373,7 +373,7 @@ void Stream::GiveUp(int from) {
 // The other end is no more and could not say so: TCP's keep-alive finds out.
 void Stream::BreakWhenNoticed(int which) {
   NoteTrouble();
-  After(patience_, "keep-alive", [this, which] {
+  After(wait_limit_, "keep-alive", [this, which] {
     if (!ends_[which].broken && !ends_[which].gone) NoteTrouble();
     Break(which, absl::UnavailableError("the peer is unreachable"));
   });

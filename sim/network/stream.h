@@ -194,9 +194,9 @@ class Stream final : public Runner,
 
   Network& network_;
   const uint64_t id_;
-  const io::Duration patience_;  // How long the stream survives a cut.
-  io::Instant syn_ack_;          // Arrives before anything that end 1 sends.
-  Link& forth_;                  // From end 0 to end 1.
+  const io::Duration wait_limit_;  // How long the stream survives a cut.
+  io::Instant syn_ack_;            // Arrives before anything that end 1 sends.
+  Link& forth_;                    // From end 0 to end 1.
   Link& back_;
   bool loses_first_bytes_;
   End ends_[2];

@@ -123,9 +123,9 @@ bool Stack::IsSound() {
 void Feature::ExpectSuccess(const Exit& exit, const Path& path) {
   constexpr char kCheck[] = "a command succeeds";
   const bool has_failed = !exit.status.ok();
-  // A delay explains only that the user has lost patience.
+  // A delay explains only that the user has stopped waiting.
   if (absl::IsDeadlineExceeded(exit.status)
-          ? Breaks(kCheck, path, now() - Terminal::kPatience, has_failed)
+          ? Breaks(kCheck, path, now() - Terminal::kWaitLimit, has_failed)
           : Breaks(kCheck, Path(path).WithoutDelays(), exit.began,
                    has_failed)) {
     Fail("a command fails without a cause: ", exit.message, " (", exit.command,

@@ -250,7 +250,7 @@ absl::Status Rehearsal::RunFor(io::Duration time) {
   return cluster_.status();
 }
 
-absl::Status Rehearsal::Settle(io::Duration patience) {
+absl::Status Rehearsal::Settle(io::Duration wait_limit) {
   const sim::World& world = cluster_.world();
   const io::Instant deadline = world.now() + options_.limit;
   io::Instant in_motion = world.now();
@@ -260,7 +260,7 @@ absl::Status Rehearsal::Settle(io::Duration patience) {
       in_motion = world.now();
     const io::Duration quiet =
         world.now() - std::max(in_motion, ledger_.last_change());
-    if (quiet >= patience ||
+    if (quiet >= wait_limit ||
         (quiet >= kQuietTime && !HasWaitingWork(cluster_) &&
          operator_.UnfinishedDrains().empty())) {
       return absl::OkStatus();

@@ -59,8 +59,8 @@ class Rehearsal {
  private:
   Operator::Result Do(const Event::Wait& event);
   absl::Status RunFor(io::Duration time);
-  // Gives up on waiting work when nothing has changed for `patience`.
-  absl::Status Settle(io::Duration patience);
+  // Gives up on waiting work when nothing has changed for `wait_limit`.
+  absl::Status Settle(io::Duration wait_limit);
   void CompareWithExport(
       const std::map<std::string, Ledger::Timeline>& exported);
   double SecondsAt(io::Instant time) const;

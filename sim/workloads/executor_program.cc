@@ -27,7 +27,7 @@ constexpr io::Duration kLatestStart = seconds(80);
 constexpr io::Duration kLongestPause = seconds(30);
 constexpr io::Duration kRepeatedWithin = seconds(2);
 // How long the answer to a repeated or senseless request is waited for.
-constexpr io::Duration kPatience = seconds(5);
+constexpr io::Duration kWaitLimit = seconds(5);
 
 // Writes some bytes on a new connection and ignores the response.
 class RawRequest final : private io::Connection::Listener {
@@ -36,14 +36,15 @@ class RawRequest final : private io::Connection::Listener {
              std::string bytes, std::function<void()> on_written)
       : bytes_(std::move(bytes)), on_written_(std::move(on_written)) {
     connector_ =
-        environment.network().Connect(to, kPatience, [this](auto connected) {
+        environment.network().Connect(to, kWaitLimit, [this](auto connected) {
           if (!connected.ok()) return;
           connection_ = *std::move(connected);
           connection_->Start(this);
           connection_->Write(bytes_);
           on_written_();
         });
-    end_ = environment.clock().RunAfter(2 * kPatience, [this] { over = true; });
+    end_ =
+        environment.clock().RunAfter(2 * kWaitLimit, [this] { over = true; });
   }
 
   bool over = false;

@@ -88,7 +88,7 @@ class EtcdLoad {
     call->context.emplace();
     call->context->set_wait_for_ready(true);
     call->context->set_deadline(std::chrono::system_clock::now() +
-                                options_.patience);
+                                options_.wait_limit);
     auto reader =
         stub_.PrepareUnaryCall(&*call->context, kPut, request, &queue_);
     reader->StartCall();

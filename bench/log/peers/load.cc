@@ -13,7 +13,7 @@ LoadOptions::LoadOptions(const Arguments& arguments)
       outstanding(arguments.Number("outstanding", 1)),
       count(arguments.Number("count", std::numeric_limits<uint64_t>::max())),
       seconds(arguments.Seconds("seconds", arguments.Has("count") ? 1e6 : 3)),
-      patience(arguments.Seconds("patience", 10)),
+      wait_limit(arguments.Seconds("patience", 10)),
       acks(arguments.Has("acks")) {
   if (outstanding == 0) Die("--outstanding must be at least 1");
 }

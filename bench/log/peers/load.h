@@ -24,7 +24,7 @@ struct LoadOptions {
   uint64_t outstanding;
   uint64_t count;
   Clock::duration seconds;
-  Clock::duration patience;
+  Clock::duration wait_limit;
   bool acks;
 };
 

@@ -27,7 +27,7 @@ class ZooKeeperLoad {
       : options_(options),
         load_(options),
         parent_(absl::StrCat("/bench-", getpid())),
-        patience_until_(Clock::now() + options.patience) {
+        timeout_until_(Clock::now() + options.wait_limit) {
     zoo_set_debug_level(ZOO_LOG_LEVEL_ERROR);
     // In the order of --servers.
     zoo_deterministic_conn_order(1);
@@ -72,7 +72,7 @@ class ZooKeeperLoad {
   }
 
   void OnAnswer(int result, std::unique_ptr<Call> call) {
-    patience_until_ = Clock::now() + options_.patience;
+    timeout_until_ = Clock::now() + options_.wait_limit;
     // One that was tried again may have been created the first time.
     if (result == ZOK || result == ZNODEEXISTS) {
       if (call->is_parent) {
@@ -107,7 +107,7 @@ class ZooKeeperLoad {
 
   // Waits for the socket or the client's own timer, once.
   void Turn() {
-    if (Clock::now() > patience_until_) Die("ZooKeeper does not answer");
+    if (Clock::now() > timeout_until_) Die("ZooKeeper does not answer");
     int fd = -1;
     int interest = 0;
     timeval timeout{};
@@ -130,7 +130,7 @@ class ZooKeeperLoad {
   const LoadOptions& options_;
   Load load_;
   const std::string parent_;
-  Clock::time_point patience_until_;
+  Clock::time_point timeout_until_;
   zhandle_t* zookeeper_ = nullptr;
   bool connected_ = false;
   bool ready_ = false;

@@ -34,7 +34,7 @@ void Orphans::Destroy(const std::vector<io::ContainerInfo>& running,
         });
   }
   if (pending_.empty()) return Finish();
-  patience_ = environment_.clock().RunAfter(kPatience, [this] {
+  wait_limit_ = environment_.clock().RunAfter(kWaitLimit, [this] {
     LOG(WARNING) << "orphaned containers have not ended yet; continuing "
                  << "without them: " << absl::StrJoin(pending_, ", ");
     Finish();
@@ -42,7 +42,7 @@ void Orphans::Destroy(const std::vector<io::ContainerInfo>& running,
 }
 
 void Orphans::Finish() {
-  patience_.Cancel();
+  wait_limit_.Cancel();
   if (done_ != nullptr) std::exchange(done_, nullptr)();
 }
 

@@ -277,7 +277,7 @@ absl::Status VolumeStep::Check(const ContainerConfig& config) const {
 }
 
 void VolumeStep::Prepare(Launch& launch, Done done) {
-  constexpr io::Duration kPatience = std::chrono::seconds(30);
+  constexpr io::Duration kWaitLimit = std::chrono::seconds(30);
   const auto parameters =
       launch_spec::ParseDockerParameters(launch.config.container);
   if (!parameters.ok() || parameters->mount_points.empty())
@@ -288,7 +288,7 @@ void VolumeStep::Prepare(Launch& launch, Done done) {
     const auto deadline = deadlines_.extract(id);  // It may own this callback.
     if (deadline) status.ok() ? MakeMounts(launch, done) : done(status);
   };
-  deadlines_[launch.config.id] = clock_.RunAfter(kPatience, [finish, paths] {
+  deadlines_[launch.config.id] = clock_.RunAfter(kWaitLimit, [finish, paths] {
     finish(launch_spec::UnfitHostError(
         absl::StrCat("the storage at ", absl::StrJoin(paths, " or "),
                      " does not answer; check its server")));

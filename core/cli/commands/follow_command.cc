@@ -48,7 +48,7 @@ followed.
 )";
 
 constexpr size_t kMaxFollowFileBytes = 256 << 10;
-constexpr io::Duration kFollowPatience = std::chrono::minutes(5);
+constexpr io::Duration kFollowTimeout = std::chrono::minutes(5);
 
 struct FollowFlags {
   bool has_settings() const {
@@ -256,7 +256,7 @@ SourceAnswer AwaitSource(Session& session, const std::string& target,
   for (io::Instant heard = session.clock().Now();;
        session.Sleep(std::chrono::milliseconds(500))) {
     const auto answer = session.AskMarathon<client::Source>({.target = target});
-    const bool is_overdue = session.clock().Now() - heard > kFollowPatience;
+    const bool is_overdue = session.clock().Now() - heard > kFollowTimeout;
     if (absl::IsUnavailable(answer.status()) && !is_overdue) continue;
     SourceAnswer source = session.Check(answer);
     if (const std::string now = absl::StrCat(source.request, source.commit);

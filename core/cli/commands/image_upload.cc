@@ -20,7 +20,7 @@ namespace {
 
 constexpr size_t kSmallestImagePart = 64 << 10;
 // The upload fails when it has got no further for this long.
-constexpr io::Duration kUploadPatience = std::chrono::minutes(1);
+constexpr io::Duration kUploadTimeout = std::chrono::minutes(1);
 constexpr io::Duration kUploadReportInterval = std::chrono::seconds(3);
 constexpr int kMaxSendsPerBlob = 5;
 
@@ -51,7 +51,7 @@ class ImageUpload {
       if (is_stored.ok() && *is_stored) return absl::OkStatus();
       if (is_stored.ok()) continue;
       if (!absl::IsUnavailable(is_stored.status()) ||
-          Now() - progressed_at_ > kUploadPatience)
+          Now() - progressed_at_ > kUploadTimeout)
         return is_stored.status();
       Report(absl::StrCat("trying again: ", is_stored.status().message()));
       part_bytes_ = kSmallestImagePart;
@@ -137,7 +137,7 @@ class ImageUpload {
       Report(absl::StrCat("sent ", Megabytes(sent_ += length), " of ",
                           Megabytes(total_)));
     }
-    if (Now() - progressed_at_ <= kUploadPatience) return absl::OkStatus();
+    if (Now() - progressed_at_ <= kUploadTimeout) return absl::OkStatus();
     return absl::UnavailableError("the master keeps losing a layer");
   }
 
@@ -222,7 +222,7 @@ absl::StatusOr<std::string> ReadThroughFailover(Session& session,
        session.Sleep(std::chrono::milliseconds(300))) {
     auto body = session.Master({.target = target});
     if (!absl::IsUnavailable(body.status()) ||
-        session.clock().Now() - began > kUploadPatience / 2)
+        session.clock().Now() - began > kUploadTimeout / 2)
       return body;
   }
 }

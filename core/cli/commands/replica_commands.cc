@@ -40,7 +40,7 @@ its data is lost for good. The program must fetch its data from the others.
 )";
 
 // Marathon has elected a new leader by then.
-constexpr io::Duration kReplicaPollPatience = std::chrono::minutes(1);
+constexpr io::Duration kReplicaPollTimeout = std::chrono::minutes(1);
 
 std::string ReplicasPath(const std::string& id) {
   return "/v2/quorate/replicas" + client::IdPath(id);
@@ -63,7 +63,7 @@ void AwaitHealthyReplica(Session& session, const std::string& id,
     session.Sleep(std::chrono::seconds(1));
     auto answer = FetchReplicas(session, id);
     if (!answer.ok() && !absl::IsNotFound(answer.status()) &&
-        session.clock().Now() - answered < kReplicaPollPatience)
+        session.clock().Now() - answered < kReplicaPollTimeout)
       continue;
     const auto list = session.Check(std::move(answer));
     answered = session.clock().Now();

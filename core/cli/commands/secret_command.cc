@@ -229,7 +229,7 @@ void ChangeKeptValues(Session& session, const std::vector<std::string>& words) {
 
 // Each step is short, and may be repeated at another leader.
 void Rekey(Session& session) {
-  constexpr io::Duration kPatience = std::chrono::minutes(1);
+  constexpr io::Duration kWaitLimit = std::chrono::minutes(1);
   constexpr char kAdvice[] =
       "keep the old key until `mesos secret rekey` succeeds";
   int64_t rekeyed = 0;
@@ -242,7 +242,7 @@ void Rekey(Session& session) {
       if (step->remaining == 0) break;
       session.Progress(
           absl::StrCat("secrets with an old key: ", step->remaining));
-      deadline = session.clock().Now() + kPatience;
+      deadline = session.clock().Now() + kWaitLimit;
     } else if (absl::IsUnavailable(step.status()) &&
                session.clock().Now() < deadline) {
       session.Sleep(std::chrono::seconds(1));

@@ -20,7 +20,7 @@ using Lines = std::vector<std::string>;
 
 // How long a Marathon that is slow or has no leader has for its first answer.
 // A failover on ZooKeeper takes 10 s by default.
-constexpr io::Duration kFailoverPatience = std::chrono::seconds(30);
+constexpr io::Duration kFailoverTimeout = std::chrono::seconds(30);
 
 // A task that has ended is listed until its last update is acknowledged.
 bool IsRun(const client::DrainingTask& task) {
@@ -153,7 +153,7 @@ void ServiceMover::AskMarathon(const std::string& method) {
 
 void ServiceMover::OnMarathonError(const absl::Status& error) {
   if (!marathon_answered_ && absl::IsUnavailable(error) &&
-      clock_.Now() - start_ < kFailoverPatience) {
+      clock_.Now() - start_ < kFailoverTimeout) {
     Show({"waiting for Marathon"});
     return PollLater();
   }

@@ -55,7 +55,7 @@ struct LogMerger::Host {
   std::string name;
   std::string server;  // For messages.
   std::unique_ptr<http::ClientConnection> connection;
-  io::Duration patience;
+  io::Duration wait_limit;
   std::optional<io::Instant> failing_since;
   std::deque<Cursor*> queue;  // The first is being asked for if `is_busy`.
   bool is_busy = false;
@@ -86,7 +86,7 @@ void LogMerger::Add(Source source) {
   if (host == nullptr) {
     const bool is_silent = task.source.is_silent;
     const io::Duration timeout =
-        is_silent && !options_.follow ? kSilentPatience : options_.timeout;
+        is_silent && !options_.follow ? kSilentTimeout : options_.timeout;
     host = std::make_unique<Host>(Host{
         .name = task.source.host,
         .server = absl::StrCat(relay ? "the framework at " : "the agent at ",
@@ -95,7 +95,7 @@ void LogMerger::Add(Source source) {
             clock_, task.source.environment->network(), server,
             http::ClientOptions{.connect_timeout = timeout,
                                 .response_timeout = timeout}),
-        .patience = is_silent ? kSilentPatience : kPatience});
+        .wait_limit = is_silent ? kSilentTimeout : kWaitLimit});
   }
   task.host = host.get();
   task.cursors[1].stream = io::Stdio::Stream::kErr;
@@ -164,7 +164,7 @@ void LogMerger::AskNext(Host& host) {
   cursor.is_last_read = cursor.task->source.has_ended;
   const bool is_state = cursor.task->directory.empty();
   if (options_.follow || !host.has_answered) {
-    host.lateness = clock_.RunAfter(host.patience, [this, &host] {
+    host.lateness = clock_.RunAfter(host.wait_limit, [this, &host] {
       MarkLate(host);
       Advance();
     });
@@ -208,8 +208,7 @@ void LogMerger::RetryIfSlow(Host& host, bool is_state,
       host.queue.front()->task->source.environment->network();
   const io::Endpoint server = host.connection->server();
   host.probe = io::WithoutTls(network).Connect(
-      server, kSilentPatience,
-      [=, this, &host, &network](const auto& accepted) {
+      server, kSilentTimeout, [=, this, &host, &network](const auto& accepted) {
         if (accepted.ok()) {
           host.connection = std::make_unique<http::ClientConnection>(
               clock_, network, server,
@@ -237,7 +236,7 @@ void LogMerger::OnFailure(Host& host, bool is_state,
   if (is_silent) MarkLate(host);
   if ((awaits_ticket ||
        (is_silent && options_.follow && (host.has_answered || !is_state))) &&
-      clock_.Now() - *host.failing_since < LogReader::kAgentPatience) {
+      clock_.Now() - *host.failing_since < LogReader::kAgentTimeout) {
     host.retry = clock_.RunAfter(LogReader::kPollInterval, [this, &host] {
       host.is_busy = false;
       AskNext(host);

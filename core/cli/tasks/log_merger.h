@@ -29,10 +29,9 @@ class LogMerger {
  public:
   // The other hosts' lines wait this long for a host's first answer and, while
   // following, for any answer. Its lines may then come out of order.
-  static constexpr io::Duration kPatience = std::chrono::seconds(2);
-  // For a host that is known to be silent, both the patience and the timeout.
-  static constexpr io::Duration kSilentPatience =
-      std::chrono::milliseconds(500);
+  static constexpr io::Duration kWaitLimit = std::chrono::seconds(2);
+  // For a host that is known to be silent, both of these limits.
+  static constexpr io::Duration kSilentTimeout = std::chrono::milliseconds(500);
 
   struct Options {
     bool follow = false;

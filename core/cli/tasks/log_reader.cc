@@ -110,9 +110,9 @@ void LogReader::Ask(const http::Request& request,
         // A ticket ends when its agent restarts, or while a pager blocks.
         const bool awaits_ticket =
             !relay_query_ && response.ok() && response->status == 401 &&
-            ++rejections_ * kPollInterval < kAgentPatience;
+            ++rejections_ * kPollInterval < kAgentTimeout;
         if (!awaits_ticket && (!options_.follow || !may_pass ||
-                               clock_.Now() - last_reply_ > kAgentPatience)) {
+                               clock_.Now() - last_reply_ > kAgentTimeout)) {
           return callbacks_.on_done(status);
         }
         timer_ = clock_.RunAfter(kPollInterval,

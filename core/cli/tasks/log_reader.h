@@ -22,7 +22,7 @@ class LogReader {
  public:
   static constexpr io::Duration kPollInterval = std::chrono::milliseconds(250);
   // How long following waits for an agent that restarts.
-  static constexpr io::Duration kAgentPatience = std::chrono::minutes(1);
+  static constexpr io::Duration kAgentTimeout = std::chrono::minutes(1);
 
   struct Options {
     bool follow = false;           // Go on until the task has ended.

@@ -115,7 +115,7 @@ void ReplicaChange::Ask(const io::Endpoint& server, log::AdminRequest request,
         kStatusTimeout * std::clamp(timeouts_ - 1, 1, 5);
     client_ = std::make_unique<Client>(
         environment_, Client::Options{.servers = std::move(servers),
-                                      .patience = timeout,
+                                      .wait_limit = timeout,
                                       .timeout = timeout,
                                       .long_timeout = kChangeTimeout,
                                       .authenticator = log_.authenticator});

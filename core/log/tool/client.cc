@@ -84,10 +84,10 @@ void Client::Dial(const io::Endpoint& server) {
                                  .node_id = id_,
                                  .authenticator = options_.authenticator};
         },
-        {.connect_timeout = options_.patience,
-         .handshake_timeout = options_.patience},
+        {.connect_timeout = options_.wait_limit,
+         .handshake_timeout = options_.wait_limit},
         random_->Next(), this);
-    patience_ = environment_.clock().RunAfter(options_.patience, [this] {
+    wait_limit_ = environment_.clock().RunAfter(options_.wait_limit, [this] {
       last_problem_ = absl::StrCat(server_.ToString(), " does not answer");
       TryNext();
     });
@@ -133,9 +133,10 @@ void Client::Send() {
   *message.mutable_admin_request() = request_;
   dialer_->Send(message.SerializeAsString());
   // A change of the members takes its time on the leader.
-  const io::Duration patience =
-      request_.has_change_members() ? options_.long_timeout : options_.patience;
-  patience_ = environment_.clock().RunAfter(patience, [this] {
+  const io::Duration wait_limit = request_.has_change_members()
+                                      ? options_.long_timeout
+                                      : options_.wait_limit;
+  wait_limit_ = environment_.clock().RunAfter(wait_limit, [this] {
     last_problem_ = absl::StrCat(server_.ToString(), " does not answer");
     TryNext();
   });
@@ -180,7 +181,7 @@ void Client::OnAdminReply(const log::AdminReply& reply) {
 
 void Client::Finish(absl::StatusOr<log::AdminReply> reply) {
   if (!done_) return;
-  patience_.Cancel();
+  wait_limit_.Cancel();
   deadline_.Cancel();
   redial_.Cancel();
   redialing_ = false;

@@ -23,7 +23,7 @@ class Client final : public wire::Dialer::Listener {
   struct Options {
     std::vector<io::Endpoint> servers;
     // The client tries the next server after this long without an answer.
-    io::Duration patience = std::chrono::seconds(3);
+    io::Duration wait_limit = std::chrono::seconds(3);
     // A query fails with DeadlineExceeded after this time.
     io::Duration timeout = std::chrono::seconds(10);
     // The timeout for a membership change, which is slow, and for an append,
@@ -78,7 +78,7 @@ class Client final : public wire::Dialer::Listener {
   log::AdminRequest request_;
   OnReply done_;
   std::string last_problem_;
-  io::Timer patience_;
+  io::Timer wait_limit_;
   io::Timer deadline_;
   io::Timer redial_;
   io::Timer refused_;

@@ -13,7 +13,7 @@ namespace {
 using json::JsonWriter;
 
 // How long the leader has for its view of the members.
-constexpr io::Duration kLeaderPatience = std::chrono::seconds(2);
+constexpr io::Duration kLeaderTimeout = std::chrono::seconds(2);
 
 std::string Hex(const std::string& bytes) {
   return absl::BytesToHexString(bytes);
@@ -56,7 +56,7 @@ void StatusQuestion::AskLeader() {
   }
   leader_client_ = std::make_unique<Client>(
       environment_, Client::Options{.servers = {*leader},
-                                    .timeout = kLeaderPatience,
+                                    .timeout = kLeaderTimeout,
                                     .authenticator = authenticator_});
   log::AdminRequest request;
   request.mutable_status();

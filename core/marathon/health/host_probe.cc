@@ -34,20 +34,20 @@ bool IsRefusal(const absl::Status& status) {
 }
 
 HostProbe::HostProbe(io::Clock& clock, Prober& prober, const Instance& instance,
-                     io::Duration patience, Done done)
+                     io::Duration wait_limit, Done done)
     : done_(std::move(done)) {
   for (const io::Endpoint& endpoint : EndpointsOnHostOf(instance)) {
     probes_.push_back(
         prober.Start({.protocol = ProbeTarget::Protocol::kTcp,
                       .endpoint = endpoint,
-                      .timeout = patience,
+                      .timeout = wait_limit,
                       .owner = instance.spec->id},
                      /*read_body=*/false, [this](const auto& response) {
                        if (response.ok() || IsRefusal(response.status()))
                          Finish(true);
                      }));
   }
-  timeout_.Start(clock, patience, [this] { Finish(false); });
+  timeout_.Start(clock, wait_limit, [this] { Finish(false); });
 }
 
 void HostProbe::Finish(bool answered) {

@@ -24,9 +24,9 @@ class HostProbe {
 
   // Tries the port of the instance's agent, and those of Marathon's own health
   // checks, since a firewall may admit only these. `done` is called at the
-  // first answer, or else after `patience`, and may destroy this object.
+  // first answer, or else after `wait_limit`, and may destroy this object.
   HostProbe(io::Clock& clock, Prober& prober, const Instance& instance,
-            io::Duration patience, Done done);
+            io::Duration wait_limit, Done done);
 
  private:
   void Finish(bool answered);

@@ -13,7 +13,7 @@ namespace quorate::marathon {
 namespace {
 
 constexpr size_t kSurveyedHosts = 15;
-constexpr io::Duration kSurveyPatience = HealthMonitor::kHostPatience * 3 / 4;
+constexpr io::Duration kSurveyWaitLimit = HealthMonitor::kHostTimeout * 3 / 4;
 constexpr io::Duration kSurveyInterval = std::chrono::seconds(3);
 
 // One instance for each of the first hosts, by address. Instances that Marathon
@@ -40,7 +40,7 @@ void HostSurvey::Refresh() {
   if (!probes_.empty()) return;
   for (const auto& [ip, instance] : SampleOfHosts(state_)) {
     const bool trusted = master_trusts_(*instance);
-    probes_.emplace_back(clock_, prober_, *instance, kSurveyPatience,
+    probes_.emplace_back(clock_, prober_, *instance, kSurveyWaitLimit,
                          [this, trusted](bool answered) {
                            ++running_.hosts;
                            running_.silent += !answered;

@@ -28,7 +28,7 @@ class HostSurvey {
         prober_(clock, network, nullptr) {}
 
   // Starts a survey unless one is running. It ends sooner than
-  // HealthMonitor::kHostPatience, and is repeated while most hosts are silent.
+  // HealthMonitor::kHostTimeout, and is repeated while most hosts are silent.
   void Refresh();
 
   bool most_hosts_silent() const { return 2 * last_.silent > last_.hosts; }

@@ -107,7 +107,7 @@ class HealthMonitor::Checks {
     const HealthCheckSpec& check = instance_.spec->app()->health_checks[index];
     absl::StatusOr<ProbeTarget> target = TargetOf(instance_, check);
     if (!target.ok()) return OnHealth(index, target.status());
-    if (is_repeat) target->timeout = std::min(target->timeout, kHostPatience);
+    if (is_repeat) target->timeout = std::min(target->timeout, kHostTimeout);
     Run(health_[index], std::move(target), /*read_body=*/false,
         [this, index, is_repeat](const Response& response) {
           if (response.ok() || is_repeat || IsRefusal(response.status()) ||
@@ -121,7 +121,7 @@ class HealthMonitor::Checks {
   void ProbeHost(int index, const absl::Status& failure) {
     monitor_.listener_.OnNoResponse();
     health_[index].host.emplace(
-        monitor_.clock_, monitor_.prober_, instance_, kHostPatience,
+        monitor_.clock_, monitor_.prober_, instance_, kHostTimeout,
         [this, index, failure](bool answered) {
           // A partition may have ended since the probe was sent.
           const HealthResult* last = FindResult(instance_.tasks.front(), index);

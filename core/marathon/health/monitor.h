@@ -30,7 +30,7 @@ bool NeedsReadiness(const RunSpec& spec);
 class HealthMonitor {
  public:
   // After a probe without a response, the task's host has this long to answer.
-  static constexpr io::Duration kHostPatience = std::chrono::seconds(2);
+  static constexpr io::Duration kHostTimeout = std::chrono::seconds(2);
 
   // OnHealth and OnReadiness may call Forget.
   class Listener {
@@ -43,7 +43,7 @@ class HealthMonitor {
                           bool all_probed) = 0;
     virtual void OnReadiness(Instance& instance, ReadinessResult result) = 0;
     // A probe has had no response. If its host is silent too, the verdict
-    // follows after kHostPatience.
+    // follows after kHostTimeout.
     virtual void OnNoResponse() {}
     // The minimum uptime has passed. Unless this returns null, it lasts until
     // `done` is called. Releasing the result cancels that call.

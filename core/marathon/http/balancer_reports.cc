@@ -59,7 +59,7 @@ void BalancerReports::Save(const std::string& name,
   store_->Commit(std::move(change), nullptr);
 }
 
-void BalancerReports::Remember(const std::string& name, Sighting seen) {
+void BalancerReports::Remember(const std::string& name, Observation seen) {
   const auto [at, is_new] = last_report_.try_emplace(name);
   seen.host = seen.address.empty() ? at->second.host : seen.address;
   if (is_new || seen.host != at->second.host) Save(name, seen.host);
@@ -100,7 +100,7 @@ absl::Status BalancerReports::Put(const std::string& name,
     report.bytes += id.size() + message.size() + code.size();
     report.messages[id].push_back({std::move(message), std::move(code)});
   }
-  Sighting seen{.time = clock_.Now()};
+  Observation seen{.time = clock_.Now()};
   // A balancer that only says why it cannot start counts as silent.
   bool is_down = false;
   Field(body, malformed)["down"].Read(is_down);
@@ -176,7 +176,7 @@ void BalancerReports::IgnoreForAWhile(const std::string& name) {
   });
 }
 
-bool BalancerReports::IsAwaited(const Sighting& seen) const {
+bool BalancerReports::IsAwaited(const Observation& seen) const {
   return seen.inherited && clock_.Now() - seen.time < kLifetime;
 }
 

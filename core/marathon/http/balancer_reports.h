@@ -98,7 +98,7 @@ class BalancerReports {
     io::Timer expiry;
   };
 
-  struct Sighting {
+  struct Observation {
     io::Instant time;
     std::string address = {};
     std::string floating = {};
@@ -108,10 +108,10 @@ class BalancerReports {
   };
 
   absl::Status CheckRoom(const std::string& name, size_t bytes) const;
-  void Remember(const std::string& name, Sighting seen);
+  void Remember(const std::string& name, Observation seen);
   absl::Status RetireByName(const std::string& name);
   void IgnoreForAWhile(const std::string& name);
-  bool IsAwaited(const Sighting& seen) const;
+  bool IsAwaited(const Observation& seen) const;
   // No value erases the balancer's record.
   void Save(const std::string& name, std::optional<std::string> value);
 
@@ -120,7 +120,7 @@ class BalancerReports {
   const std::string key_prefix_;
   // The reports by name. No report is empty.
   std::map<std::string, Report> reports_;
-  std::map<std::string, Sighting> last_report_;
+  std::map<std::string, Observation> last_report_;
   std::map<std::string, io::Timer> retired_;  // Each timer erases its entry.
 };
 

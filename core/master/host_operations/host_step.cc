@@ -24,9 +24,9 @@ using wire::EvacuationRequest;
 // A shorter silence of Marathon is not worth a line.
 constexpr io::Duration kNormalSilence = std::chrono::seconds(3);
 // How long the checks give an agent to find a new leader.
-constexpr io::Duration kAgentPatience = std::chrono::seconds(10);
+constexpr io::Duration kAgentTimeout = std::chrono::seconds(10);
 // How long Marathon may take to stop the last services, one after another.
-constexpr io::Duration kStopPatience = std::chrono::seconds(60);
+constexpr io::Duration kStopWaitLimit = std::chrono::seconds(60);
 constexpr size_t kMaxLineBytes = 1000;
 
 std::set<std::string> AnsweringMarathons(const Cluster& cluster) {
@@ -132,7 +132,7 @@ HostStep::Result HostStep::ChangeLogs() {
 HostStep::Result HostStep::Check() {
   for (const std::string& id : operation_.agent_ids()) {
     if (context_.cluster.recovered_agents().contains(id) &&
-        elapsed() < kAgentPatience)
+        elapsed() < kAgentTimeout)
       return false;
   }
   RETURN_IF_ERROR(CheckAgents(context_, operation_));
@@ -146,7 +146,7 @@ HostStep::Result HostStep::Check() {
   const auto reports = poll_.Ask(operation_, EvacuationRequest::INSPECT, asked);
   RETURN_IF_ERROR(reports.status());
   if (!AwaitReports(*reports)) {
-    if (elapsed() < kMarathonPatience) return false;
+    if (elapsed() < kMarathonTimeout) return false;
     return client::Because(
         client::kUnavailableCode,
         absl::FailedPreconditionError(absl::StrCat(
@@ -229,12 +229,12 @@ HostStep::Result HostStep::CheckVolumes() {
 
 // The agent's kills would hit instances that still get requests.
 HostStep::Result HostStep::StopServices() {
-  io::Duration patience = kStopPatience;
+  io::Duration wait_limit = kStopWaitLimit;
   if (request().has_max_grace_period_ns())
-    patience =
-        std::min(patience, io::Duration(request().max_grace_period_ns()));
+    wait_limit =
+        std::min(wait_limit, io::Duration(request().max_grace_period_ns()));
   // Only the agent's kills tell Marathon that a volume is gone with its host.
-  if (request().now() || request().leave_volumes() || elapsed() >= patience ||
+  if (request().now() || request().leave_volumes() || elapsed() >= wait_limit ||
       change_ != nullptr)
     return true;
   const Occupants occupants = OccupantsOf(context_, operation_);
@@ -271,7 +271,7 @@ HostStep::Result HostStep::AwaitHosts() {
   const auto& reports = parts_.hosts.reports();
   const auto may_return = [this](const std::string& id) {
     return context_.cluster.recovered_agents().contains(id) &&
-           elapsed() < kAgentPatience;
+           elapsed() < kAgentTimeout;
   };
   for (const auto& [name, agent_ids] :
        AgentsByHost(context_.registry->state())) {
@@ -295,7 +295,7 @@ HostStep::Result HostStep::MarkGone() {
 HostStep::Result HostStep::RetireBalancer() {
   Result retired = Direct(EvacuationRequest::RETIRE_BALANCER,
                           AnsweringMarathons(context_.cluster));
-  if (retired.ok() && (*retired || elapsed() < kMarathonPatience))
+  if (retired.ok() && (*retired || elapsed() < kMarathonTimeout))
     return retired;
   Note(absl::StrCat(
       "'mesos status' may miss the host's load balancer until ",

@@ -35,7 +35,7 @@ class HostStep {
  public:
   // How long the checks wait for a Marathon that is away. Later steps that move
   // or protect something wait without a limit.
-  static constexpr io::Duration kMarathonPatience = std::chrono::seconds(30);
+  static constexpr io::Duration kMarathonTimeout = std::chrono::seconds(30);
 
   // Such as "moving instances".
   static const char* NameOf(HostOperation::Step step);

@@ -30,9 +30,9 @@ using hosts::KeyPhase;
 
 constexpr char kKeyRecord[] = "keys/rotation";
 // A host is down if it has neither reported for this long, nor a link.
-constexpr io::Duration kReportPatience = std::chrono::seconds(15);
+constexpr io::Duration kReportWaitLimit = std::chrono::seconds(15);
 // The programs have read their new files this long after a host's report.
-constexpr io::Duration kReloadPatience = 4 * auth::kReloadInterval;
+constexpr io::Duration kReloadTimeout = 4 * auth::kReloadInterval;
 constexpr size_t kMaxKeyProblemBytes = 300;
 constexpr const char* kKeySteps[] = {"distributing the new keys",
                                      "switching to the new keys",
@@ -290,7 +290,7 @@ void KeyRotation::Advance(KeyRecord record) {
   if (!waiting_.empty()) return ready_since_.reset();
   const io::Instant now = context_.clock().Now();
   if (!ready_since_) ready_since_ = now;
-  if (now - *ready_since_ < kReloadPatience) return;
+  if (now - *ready_since_ < kReloadTimeout) return;
   if (phase != KeyPhase::kAccept) Reencrypt(version);
   if (!waiting_.empty()) return;
   ready_since_.reset();
@@ -315,7 +315,7 @@ bool KeyRotation::IsUp(const HostRecord& host,
   const auto report = reports_.find(host.name());
   const io::Instant heard =
       report == reports_.end() ? leading_since_ : report->second.time;
-  return context_.clock().Now() - heard < kReportPatience ||
+  return context_.clock().Now() - heard < kReportWaitLimit ||
          table_.IsConnected(agent_ids) ||
          (host.master() && authority_.HearsMaster(host.ip()));
 }

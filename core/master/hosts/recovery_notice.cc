@@ -23,7 +23,7 @@ namespace {
 constexpr io::Duration kNoticeInterval = std::chrono::seconds(5);
 constexpr io::Duration kReplicaTimeout = std::chrono::seconds(3);
 // For so long after its removal, a host is told in case it returns.
-constexpr io::Duration kRemovedHostPatience = std::chrono::days(30);
+constexpr io::Duration kRemovedHostTimeout = std::chrono::days(30);
 constexpr char kSigningKeysFile[] = "master/secrets.key";
 
 }  // namespace
@@ -46,7 +46,7 @@ std::string RecoveryNotice::FormerMasters() const {
     if (!host.master() || authority_.IsMaster(host.ip())) continue;
     if (!host.has_removed() ||
         context_.clock().WallNow() - ToWallTime(host.removed()) <
-            kRemovedHostPatience) {
+            kRemovedHostTimeout) {
       former.push_back({host.ip(), hosts::kMasterPort});
     }
   }

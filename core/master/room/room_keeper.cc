@@ -222,7 +222,7 @@ void RoomKeeper::Update(const wire::RoomRequest& request, Waiter& waiter) {
               .need = {request.role(), size},
               .launches = request.launches(),
               .place = next_number_++,
-              .collects_from = now + Waiter::kPatience,
+              .collects_from = now + Waiter::kWaitLimit,
               .hold = std::move(kept)};
   }
   waiter.need.may_preempt = request.is_short();

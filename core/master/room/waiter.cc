@@ -22,7 +22,7 @@ bool Waiter::EndTurnIfOver(const RoomPlan& plan, io::Instant now) {
     return false;
   }
   turn = std::min(4 * turn, kLongestTurn);
-  collects_from = now + kPatience;
+  collects_from = now + kWaitLimit;
   hold.reset();
   return true;
 }

@@ -17,7 +17,7 @@ namespace quorate::master {
 
 struct Waiter {
   // Room is collected for a request of this age.
-  static constexpr std::chrono::seconds kPatience{15};
+  static constexpr std::chrono::seconds kWaitLimit{15};
   static constexpr std::chrono::minutes kFirstTurn{2};
 
   struct Hold {

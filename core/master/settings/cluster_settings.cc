@@ -116,8 +116,8 @@ void ClusterSettings::UpdateSurvey() {
     state.up_since = is_up ? std::optional(state.up_since.value_or(survey_.now))
                            : std::nullopt;
   }
-  survey_.patience =
-      settings::Survey().patience +
+  survey_.wait_limit =
+      settings::Survey().wait_limit +
       std::chrono::seconds(3 * all.size() / JoinRoutes::kRenewalsPerSecond);
 }
 

@@ -31,7 +31,7 @@ class ServiceClient {
  public:
   // How long a read waits for a service that has answered before, or that is
   // electing a leader.
-  static constexpr io::Duration kPatience = client::Channel::kPatience;
+  static constexpr io::Duration kWaitLimit = client::Channel::kWaitLimit;
 
   // Receives the body of a 2xx response. An error has the server's address and
   // explanation: Unavailable without an answer or a leader, Unauthenticated for

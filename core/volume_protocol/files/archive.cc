@@ -16,7 +16,7 @@ namespace quorate::volumes {
 namespace {
 
 constexpr size_t kMaxPathBytes = 1024;
-constexpr size_t kMaxNameBytes = 255;
+constexpr size_t kMaxFileNameBytes = 255;
 constexpr int kMaxDepth = 32;
 
 bool IsPathText(absl::string_view text) {
@@ -51,7 +51,7 @@ const char* CheckPlace(const Archive& earlier, const std::string& path,
   const size_t slash = path.rfind('/');
   const std::string name = path.substr(slash + 1);
   if (!IsPathText(path) || std::ranges::count(path, '/') >= kMaxDepth ||
-      name.size() > kMaxNameBytes) {
+      name.size() > kMaxFileNameBytes) {
     return "must have at most 1,024 bytes, in at most 32 names of 255 bytes";
   }
   if (slash == 0 || name.empty() || name == "." || name == "..")

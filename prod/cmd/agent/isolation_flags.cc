@@ -45,7 +45,7 @@ absl::Status CheckPids(const uint64_t& limit) {
       absl::StrCat(limit, " is not between ", kMinPids, " and ", kMaxPids));
 }
 
-absl::Status CheckInterval(const flags::Duration& interval) {
+absl::Status CheckIsolationInterval(const flags::Duration& interval) {
   if (interval >= std::chrono::milliseconds(100)) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat(flags::ValueToText(interval), " is less than 100ms"));
@@ -149,7 +149,7 @@ void IsolationFlags::AddTo(flags::FlagSet* flags) {
   flags
       ->Add(&container_disk_watch_interval, "container_disk_watch_interval",
             "With disk/du, the pause between two measurements of a sandbox.")
-      .Check(CheckInterval);
+      .Check(CheckIsolationInterval);
   flags->Add(&disallow_sharing_agent_pid_namespace,
              "disallow_sharing_agent_pid_namespace",
              "Whether a container that asks for the agent's pid namespace is "

@@ -18,7 +18,7 @@
 namespace quorate::prod {
 namespace {
 
-constexpr size_t kReadBytes = 64 << 10;
+constexpr size_t kPipeReadBytes = 64 << 10;
 
 // Indexed by the number of the standard stream. For a terminal, `ours` holds
 // two descriptors of the master side and `theirs` one of the other side.
@@ -127,7 +127,7 @@ class PipeStdio final : public io::Stdio {
 
  private:
   void Read(int stream) {
-    char buffer[kReadBytes];
+    char buffer[kPipeReadBytes];
     const ssize_t n = Retry(
         [&] { return read(ends_.ours[stream].get(), buffer, sizeof(buffer)); });
     if (n < 0 && errno == EAGAIN) return;

@@ -79,7 +79,7 @@ void QuotaKept::Sample(absl::string_view subject, const Sharing& sharing) {
       }
       const int times = waiting_[{role, name}] + 1;
       waiting[{role, name}] = times;
-      if (times <= kPatience) continue;
+      if (times <= kWaitLimit) continue;
       return world_.Fail(absl::StrCat(subject, " has had ", name, " that role ",
                                       role, " lacks of its guarantees for a ",
                                       "while, and does not offer it"));

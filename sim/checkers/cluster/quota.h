@@ -24,7 +24,7 @@ class QuotaKept {
  public:
   // How long a guarantee may stay unmet, in seconds during which a leader runs:
   // five of the longest allocation intervals after the role's filters expire.
-  static constexpr int kPatience = 16;
+  static constexpr int kWaitLimit = 16;
 
   // `world` outlives the checker; a violation fails its run.
   explicit QuotaKept(World& world) : world_(world) {}

@@ -86,7 +86,7 @@ TEST_F(QuotaKeptTest, AGuaranteeThatCanBeMetIs) {
   sharing_.quotas["a"] = {.guarantees = {{"cpus", 4 * kCpu}}};
   Hold({"b", "g"}, "1", 6);
   const auto wait = [this](QuotaKept& quota) {
-    for (int i = 0; i < QuotaKept::kPatience; ++i) quota.Sample("m", sharing_);
+    for (int i = 0; i < QuotaKept::kWaitLimit; ++i) quota.Sample("m", sharing_);
   };
   QuotaKept quota(world_);
   wait(quota);

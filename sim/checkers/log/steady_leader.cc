@@ -121,7 +121,7 @@ bool SteadyLeader::IsMisled(const Replica& replica,
     trouble =
         std::max(trouble, world_.network->LastTrouble(host.ip(), server->ip()));
   }
-  return world_.now() - trouble <= kZooKeeperPatience;
+  return world_.now() - trouble <= kZooKeeperTimeout;
 }
 
 // Counts the members that have backed the leader since `since` without trouble.
@@ -157,7 +157,7 @@ void SteadyLeader::GaveUp(Host& host, absl::string_view reason,
     if (IsMisled(rival, elector)) return world_.Tolerate(kMisled);
     challenged = std::min(challenged, rival.challenged);
   }
-  const io::Instant since = challenged - kPatience;
+  const io::Instant since = challenged - kWaitLimit;
   // The first members are no change, and a young term has no majority yet.
   if (configured_ > since && config_position_ > 1) {
     return world_.Tolerate("a leader stepped down: the members had changed");

@@ -37,9 +37,9 @@ class SteadyLeader {
  public:
   // How long after trouble a leader may still step down: its quorum check takes
   // 2 s, and a silent link is closed after 3 s.
-  static constexpr io::Duration kPatience = std::chrono::seconds(5);
+  static constexpr io::Duration kWaitLimit = std::chrono::seconds(5);
   // The corresponding time for ZooKeeper, whose sessions last 10 s.
-  static constexpr io::Duration kZooKeeperPatience = std::chrono::seconds(15);
+  static constexpr io::Duration kZooKeeperTimeout = std::chrono::seconds(15);
 
   // `world` and all hosts outlive the checker; a violation fails the run.
   explicit SteadyLeader(World& world) : world_(world) {}

@@ -10,7 +10,7 @@ namespace quorate::sim::stack::model {
 namespace {
 
 // An ambush whose moment has not come by then is called off.
-constexpr io::Duration kPatienceOfAmbush = 20s;
+constexpr io::Duration kTimeoutOfAmbush = 20s;
 // A failover, and the launch after it.
 constexpr io::Duration kTimeToResumeLaunch = 40s;
 
@@ -57,7 +57,7 @@ void Ambush::OnProcessEnded() {
 }
 
 void Ambush::Watch() {
-  if (m_.now() > plan_->since + kPatienceOfAmbush) return plan_.reset();
+  if (m_.now() > plan_->since + kTimeoutOfAmbush) return plan_.reset();
   if (plan_->moment == Moment::kTime
           ? m_.now() >= plan_->since + plan_->delay
           : plan_->moment == Moment::kLaunch && !StagingTasks(m_).empty())

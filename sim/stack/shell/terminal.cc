@@ -208,7 +208,7 @@ class Terminal::Invocation : public commands::Shell {
           std::min(attended_since_ + options_.interrupt_after,
                    std::max({attended_since_, uptime_began_,
                              terminal_.options_.last_progress()}) +
-                       kPatience);
+                       kWaitLimit);
       if (world.failure() || world.now() >= deadline) Exit(kInterrupted);
       world.RunUntil(done, deadline - world.now());
     }

@@ -73,7 +73,7 @@ struct BackgroundCommand {
 class Terminal {
  public:
   // The user also interrupts a command after this long without progress.
-  static constexpr io::Duration kPatience = std::chrono::seconds(70);
+  static constexpr io::Duration kWaitLimit = std::chrono::seconds(70);
 
   struct Options {
     cli::commands::Servers servers;  // As a profile names them.

@@ -17,7 +17,7 @@ using Code = absl::StatusCode;
 // A description of each position that is not empty.
 using Listing = std::map<uint64_t, std::string>;
 
-constexpr char kBackupFile[] = "/var/backup";
+constexpr char kOfflineBackupFile[] = "/var/backup";
 constexpr uint64_t kNoEnd = std::numeric_limits<uint64_t>::max();
 
 std::string LearnedText(const log::EntryProto& entry) {
@@ -123,7 +123,7 @@ class OfflineTools {
     for (const absl::Status& status :
          {log_tool::Summarize(disk, "/var").status(),
           log_tool::ForEachSlot(disk, "/var", 0, kNoEnd, [](const auto&) {}),
-          log_tool::Backup(disk, "/var", kBackupFile).status(),
+          log_tool::Backup(disk, "/var", kOfflineBackupFile).status(),
           log_tool::Force(disk, "/var").status()}) {
       Expect(status, Code::kNotFound, "a command on another directory");
     }
@@ -217,13 +217,14 @@ class OfflineTools {
   }
 
   absl::StatusOr<log_tool::Forced> Restore(const std::string& directory) {
-    return log_tool::Restore(disk_.io(), kBackupFile, directory, random_,
+    return log_tool::Restore(disk_.io(), kOfflineBackupFile, directory, random_,
                              options_, floor_);
   }
 
   void BackUp() {
     const auto back_up = [this] {
-      return log_tool::Backup(disk_.io(), options_.directory, kBackupFile);
+      return log_tool::Backup(disk_.io(), options_.directory,
+                              kOfflineBackupFile);
     };
     const auto backup = back_up();
     const Code code = Count("damaged") > 0 ? Code::kDataLoss : Code::kOk;
@@ -246,12 +247,12 @@ class OfflineTools {
               "an interrupted restore can be forced");
     }
     if (world_.failure()) return;
-    std::string content = disk_.File(kBackupFile).content;
+    std::string content = disk_.File(kOfflineBackupFile).content;
     const size_t at =
         random_.Below(random_.Below(2) == 0 ? 20 : content.size());
     content[at] ^= 1;
     if (random_.Below(2) == 0) content.resize(at);
-    disk_.Overwrite(kBackupFile, content);
+    disk_.Overwrite(kOfflineBackupFile, content);
     Require(!Restore("/refused").ok() && !disk_.io().Stat("/refused").ok(),
             "a damaged backup is restored");
   }
@@ -279,7 +280,7 @@ class OfflineTools {
     fresh.directory = "/fresh";
     Expect(log::Storage::Open(disk_.io(), fresh).status(), Code::kOk,
            "formatting");
-    Expect(log_tool::Backup(disk_.io(), "/fresh", kBackupFile).status(),
+    Expect(log_tool::Backup(disk_.io(), "/fresh", kOfflineBackupFile).status(),
            Code::kFailedPrecondition, "a backup of an empty replica");
     const std::string hex = absl::BytesToHexString(fresh.fresh_id);
     Require(

@@ -475,7 +475,7 @@ TEST_F(SchedulerTest, LeavesAMasterWithAStaleTerm) {
   EXPECT_TRUE(AwaitCallback("subscribed framework-1", 3));
 }
 
-TEST_F(SchedulerTest, RedirectsInACircleEndInPatience) {
+TEST_F(SchedulerTest, RedirectsInACircleEndInTimeout) {
   script_.subscribe_status = 307;
   script_.location = "//10.0.0.1:5050/";
   StartMaster(first_, &script_);

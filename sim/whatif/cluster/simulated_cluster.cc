@@ -31,7 +31,7 @@ constexpr char kConsoleIp[] = "10.0.1.3";
 constexpr uint16_t kFrameworkPort = 8080;
 constexpr uint64_t kLogFileBytes = 256 << 10;
 // For each step of the start, and for each request.
-constexpr io::Duration kPatience = std::chrono::minutes(2);
+constexpr io::Duration kWaitLimit = std::chrono::minutes(2);
 constexpr io::Duration kRestartDelay = seconds(1);
 // Enough for all masters to vote, or for all agents to connect.
 constexpr io::Duration kTimeToJoin = seconds(2);
@@ -165,7 +165,7 @@ io::WallTime SimulatedCluster::WallNow() const {
 
 absl::Status SimulatedCluster::Await(const std::function<bool()>& condition,
                                      const char* what) {
-  if (!world_.RunUntil(condition, kPatience)) world_.Fail(what);
+  if (!world_.RunUntil(condition, kWaitLimit)) world_.Fail(what);
   return status();
 }
 
@@ -339,12 +339,12 @@ std::unique_ptr<cli::LeaderClient> SimulatedCluster::NewMasterClient() {
 std::unique_ptr<FrameworkClient> SimulatedCluster::NewMarathonClient() {
   return std::make_unique<FrameworkClient>(
       console_->clock(), console_->network(),
-      std::vector<io::Endpoint>{{kMarathonIp, kFrameworkPort}}, kPatience / 2);
+      std::vector<io::Endpoint>{{kMarathonIp, kFrameworkPort}}, kWaitLimit / 2);
 }
 
 absl::StatusOr<std::string> SimulatedCluster::CallMaster(
     const http::Request& request) {
-  const io::Instant deadline = world_.now() + kPatience;
+  const io::Instant deadline = world_.now() + kWaitLimit;
   while (true) {
     std::optional<absl::StatusOr<std::string>> answer;
     const auto client = NewMasterClient();
@@ -377,7 +377,7 @@ absl::StatusOr<json::Value> SimulatedCluster::AskMarathon(
 
 absl::Status SimulatedCluster::CallChronos(const http::Request& request) {
   FrameworkClient client(console_->clock(), console_->network(),
-                         {{kChronosIp, kFrameworkPort}}, kPatience / 2, "",
+                         {{kChronosIp, kFrameworkPort}}, kWaitLimit / 2, "",
                          client::kChronos);
   return Write(client, request).status();
 }

@@ -12,7 +12,7 @@ namespace quorate::marathon {
 namespace {
 
 // A replacement that no offer has fitted for so long is not worth waiting for.
-constexpr io::Duration kShutdownRoomPatience = std::chrono::seconds(8);
+constexpr io::Duration kShutdownRoomTimeout = std::chrono::seconds(8);
 
 }  // namespace
 
@@ -52,7 +52,7 @@ bool HostShutdowns::Move(const std::string& agent_id,
     return has_destination && instance->evacuating &&
            instance->PassesChecks() &&
            (!queue ||
-            context_.clock.Now() - queue->began < kShutdownRoomPatience);
+            context_.clock.Now() - queue->began < kShutdownRoomTimeout);
   });
 }
 

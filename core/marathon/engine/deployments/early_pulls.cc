@@ -27,7 +27,7 @@ constexpr char kPullQuestion[] = "pull ";
 // For each hundred agents.
 constexpr io::Duration kPullPollInterval = std::chrono::milliseconds(250);
 constexpr io::Duration kWaitForFirstPullAnswer = std::chrono::seconds(10);
-constexpr io::Duration kPullPatience = std::chrono::seconds(30);
+constexpr io::Duration kPullTimeout = std::chrono::seconds(30);
 constexpr size_t kMaxPullMessageBytes = 1024;
 
 // One for each task; null if it has no image.
@@ -206,7 +206,7 @@ void EarlyPulls::Poll(const std::string& id) {
     const Instance* old = workload.instances.Find(pull.instance_id);
     // Without a master, the agent's silence means nothing.
     if (old != nullptr && !old->confirmed) {
-      pull.deadline = now + kPullPatience;
+      pull.deadline = now + kPullTimeout;
     } else if (old == nullptr || now >= pull.deadline) {
       pull.phase = Pull::Phase::kSkipped;
     } else {
@@ -232,7 +232,7 @@ void EarlyPulls::OnAnswer(const std::string& agent_id,
   Pull& pull = found->second;
   if (pull.question.id() != answer.id() || pull.phase != Pull::Phase::kPulling)
     return;
-  pull.deadline = context_.clock.Now() + kPullPatience;
+  pull.deadline = context_.clock.Now() + kPullTimeout;
   pull.message =
       (answer.error() + answer.output()).substr(0, kMaxPullMessageBytes);
   if (answer.has_error()) {

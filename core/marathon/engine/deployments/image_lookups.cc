@@ -67,13 +67,13 @@ ImageFacts ImageLookups::Poll(const std::string& key, const RunSpec& spec) {
   const io::Instant now = context_.clock.Now();
   Lookup& lookup = lookups_.try_emplace(id, Lookup{now}).first->second;
   lookup.abandoned = context_.clock.RunAfter(
-      kPatience, [this, id] { lookups_.erase(lookups_.find(id)); });
+      kWaitLimit, [this, id] { lookups_.erase(lookups_.find(id)); });
   std::vector<Source>& sources = lookup.sources;
   if (sources.empty()) sources = ChooseSources(spec);
   if (sources.empty()) {
     return FactsInState(
-        now - lookup.began < kPatience ? ImageFacts::PENDING
-                                       : ImageFacts::UNREACHABLE,
+        now - lookup.began < kWaitLimit ? ImageFacts::PENDING
+                                        : ImageFacts::UNREACHABLE,
         "no agent is connected that could look it up; see 'mesos status'");
   }
   const Source& best = *std::ranges::min_element(
@@ -96,7 +96,7 @@ ImageFacts ImageLookups::Poll(const std::string& key, const RunSpec& spec) {
 void ImageLookups::Ask(const std::string& id, const RunSpec& spec,
                        Source& source) {
   if (source.facts.state() != ImageFacts::PENDING) return;
-  if (context_.clock.Now() - source.heard_at >= kPatience) {
+  if (context_.clock.Now() - source.heard_at >= kWaitLimit) {
     source.facts =
         FactsInState(ImageFacts::UNREACHABLE,
                      "the agent does not answer; see 'mesos status'");

@@ -27,7 +27,7 @@ class ImageLookups {
   static constexpr size_t kMaxAgents = 8;
   static constexpr io::Duration kHeadStart = std::chrono::seconds(5);
   // After this much silence, an agent or the client is given up.
-  static constexpr io::Duration kPatience = std::chrono::seconds(20);
+  static constexpr io::Duration kWaitLimit = std::chrono::seconds(20);
   static constexpr size_t kMaxLookups = 4096;  // Further ones stay pending.
 
   ImageLookups(Context& context, CallQueue& calls)

@@ -34,7 +34,7 @@ namespace {
 // The moves of a drain are forgotten this long after the master's last request.
 constexpr io::Duration kVolumeMovesMemory = std::chrono::hours(1);
 // A replacement that no offer has fitted for so long has no room.
-constexpr io::Duration kRoomPatience = std::chrono::seconds(15);
+constexpr io::Duration kRoomTimeout = std::chrono::seconds(15);
 constexpr io::Duration kRecentFailure = std::chrono::minutes(1);
 constexpr int kCrashesOfLoop = 3;
 constexpr io::Duration kRunOfLoop = std::chrono::seconds(10);
@@ -322,8 +322,8 @@ void AwaitReplacements(const Context& context,
     const bool lacks_room =
         workload->queue && !workload->suspended &&
         proven >= workload->instances.Live() &&
-        now - workload->queue->began >= kRoomPatience &&
-        workload->backoff.TimeLeft(now - kRoomPatience) == io::Duration::zero();
+        now - workload->queue->began >= kRoomTimeout &&
+        workload->backoff.TimeLeft(now - kRoomTimeout) == io::Duration::zero();
     if (lacks_room && (proven > 0 || !request.retires())) {
       report.add_notes(absl::StrCat(
           "warning: ", line, ", and no other agent can take the rest",

@@ -30,7 +30,8 @@ HostPresence::Verdict HostPresence::Poll(const AgentPtr& agent) {
   if (known_to_master_ == false ||
       std::ranges::any_of(context_.engine.state.agents.all(), succeeds_it))
     return Verdict::kGone;
-  return inquiry_->silence() > patience_ ? Verdict::kSilent : Verdict::kUnknown;
+  return inquiry_->silence() > wait_limit_ ? Verdict::kSilent
+                                           : Verdict::kUnknown;
 }
 
 void HostPresence::OnAnswer(const std::string& agent_id,

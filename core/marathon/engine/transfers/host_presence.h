@@ -22,9 +22,9 @@ class HostPresence {
     kGone,
   };
 
-  // `patience` is the time after which an agent is silent.
-  HostPresence(const TransferContext& context, io::Duration patience)
-      : context_(context), patience_(patience) {}
+  // `wait_limit` is the time after which an agent is silent.
+  HostPresence(const TransferContext& context, io::Duration wait_limit)
+      : context_(context), wait_limit_(wait_limit) {}
 
   // The agent differs between calls if it has registered with a new id.
   Verdict Poll(const AgentPtr& agent);
@@ -34,7 +34,7 @@ class HostPresence {
 
  private:
   const TransferContext& context_;
-  const io::Duration patience_;
+  const io::Duration wait_limit_;
   std::optional<Inquiry> inquiry_;
   std::optional<bool> known_to_master_;
   io::Instant next_question_ = io::Instant::min();

@@ -22,7 +22,7 @@ Inquiry::Inquiry(const TransferContext& context, AgentPtr agent,
 
 absl::Status Inquiry::Poll() {
   const io::Instant now = context_.Now();
-  if (now - heard_at_ > kPatience) {
+  if (now - heard_at_ > kWaitLimit) {
     return client::Because(
         client::Causes{client::kSilentHostCode, "host=" + agent_->name()},
         absl::UnavailableError(

@@ -16,12 +16,12 @@ namespace quorate::marathon {
 class Inquiry {
  public:
   static constexpr io::Duration kInterval = std::chrono::milliseconds(500);
-  static constexpr io::Duration kPatience = std::chrono::seconds(45);
+  static constexpr io::Duration kWaitLimit = std::chrono::seconds(45);
 
   Inquiry(const TransferContext& context, AgentPtr agent,
           volumes::Question question);
 
-  // Fails when there has been no answer without an error for kPatience.
+  // Fails when there has been no answer without an error for kWaitLimit.
   absl::Status Poll();
   // Ignores the answers to other inquiries, and those of other agents.
   void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);

@@ -130,7 +130,7 @@ void Transfer::PollOtherHosts() {
     OtherHost& host =
         other_hosts_
             .try_emplace(copy->agent->id,
-                         OtherHost{HostPresence(context_, PatienceForHost())})
+                         OtherHost{HostPresence(context_, TimeoutForHost())})
             .first->second;
     host.verdict = host.presence.Poll(copy->agent);
   }

@@ -139,7 +139,7 @@ Transfer::Transfer(const TransferContext& context, TransferRecord& record)
   for (const std::string& role : roles_) context_.demand.Add(role);
   if ((record.kind() == record.RESTORE || record.kind() == record.REVERT) &&
       !record.has_new_name())
-    presence_.emplace(context, PatienceForHost());
+    presence_.emplace(context, TimeoutForHost());
   if (record.kind() != TransferRecord::MOVE) return;
   key_ = absl::BytesToHexString(context.keys.UuidBytes());
   key_ += absl::BytesToHexString(context.keys.UuidBytes());
@@ -147,7 +147,7 @@ Transfer::Transfer(const TransferContext& context, TransferRecord& record)
 
 void Transfer::OpenVolume() { volume_ = OpenVolumeOf(context_, record_); }
 
-io::Duration Transfer::PatienceForHost() const {
+io::Duration Transfer::TimeoutForHost() const {
   return record_.host_is_off() ? kWaitForHostThatIsOff : kWaitForFormerHost;
 }
 
@@ -474,7 +474,7 @@ Transfer::Done Transfer::AwaitOfferOfTarget() {
 Transfer::Done Transfer::FindTarget() {
   if (destination().MayExist(record_.target()))
     return Locate(destination(), record_.target(), target_);
-  if (!Lasts(Inquiry::kPatience)) return false;
+  if (!Lasts(Inquiry::kWaitLimit)) return false;
   return client::Because(
       client::kSilentHostCode,
       absl::UnavailableError(absl::StrCat(

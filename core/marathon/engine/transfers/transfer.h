@@ -161,7 +161,7 @@ class Transfer {
   bool IsOff(HostPresence::Verdict verdict) const;
   bool FormerHostIsOff() const { return IsOff(former_host_); }
   Done CheckHost(HostPresence::Verdict verdict, const std::string& host) const;
-  io::Duration PatienceForHost() const;
+  io::Duration TimeoutForHost() const;
 
   absl::Status SelectReplica();
   std::vector<const VolumeCopy*> OtherReplicas() const;

@@ -38,10 +38,10 @@ std::optional<PathLookups::Holders> PathLookups::Poll(const std::string& key,
   }
   Lookup& lookup = lookups_.at(id);
   lookup.abandoned = context_.clock.RunAfter(
-      kPatience, [this, id] { lookups_.erase(lookups_.find(id)); });
+      kWaitLimit, [this, id] { lookups_.erase(lookups_.find(id)); });
   bool waits = false;
   for (const auto& [agent_id, states] : lookup.states) {
-    if (states || context_.clock.Now() - lookup.began >= kPatience) continue;
+    if (states || context_.clock.Now() - lookup.began >= kWaitLimit) continue;
     waits = true;
     calls_.Send(PrivateMessage(agent_id, volumes::kInquiryChannel,
                                lookup.question.SerializeAsString()));

@@ -24,7 +24,7 @@ class PathLookups {
  public:
   static constexpr size_t kMaxAgents = 1000;
   static constexpr size_t kMaxLookups = 512;  // Further ones stay pending.
-  static constexpr io::Duration kPatience = std::chrono::seconds(15);
+  static constexpr io::Duration kWaitLimit = std::chrono::seconds(15);
 
   PathLookups(Context& context, CallQueue& calls)
       : context_(context), calls_(calls) {}
