@@ -36,6 +36,17 @@ std::set<std::string> DroppedTasksIn(const Call& call) {
   return ids;
 }
 
+// An admitted address bypasses the routes' passwords, so the right to monitor
+// is not enough.
+void AdmitToGuardedPorts(const Call& call) {
+  if (!call.caller.CheckFetchKeys().ok()) return;
+  // A standby has passed the report on if this header is set.
+  const std::string via =
+      call.request.headers.GetJoined("X-Forwarded-For").value_or("");
+  call.ingress.network.NoteCaller(via.empty() ? call.request.peer.ip
+                                              : via.substr(0, via.find(',')));
+}
+
 void ReadProbes(const Call& call, RouteWatch::BalancerReport& report) {
   constexpr size_t kMaxAddressBytes = 21;
   size_t count = 0;
@@ -156,11 +167,7 @@ http::Response PutBalancer(const Call& call) {
       call.ingress.balancers.Put(call.name, json::Value(std::move(report)));
   if (!absl::IsInvalidArgument(status)) {
     call.ingress.withdrawals.OnBalancerReport(call.name, DroppedTasksIn(call));
-    // A standby has passed the report on if this header is set.
-    const std::string via =
-        call.request.headers.GetJoined("X-Forwarded-For").value_or("");
-    call.ingress.network.NoteCaller(via.empty() ? call.request.peer.ip
-                                                : via.substr(0, via.find(',')));
+    AdmitToGuardedPorts(call);
     NoteLoadedRoutes(call);
     for (const json::Value& each : call.body["hookCalls"].items())
       call.ingress.on_hook_call(std::string(each.AsString()));
