@@ -177,7 +177,7 @@ class Round:
         self.record(name, "started")
         with contextlib.ExitStack() as stack:
             if name == "packages":
-                from prod.deb import testing
+                from prod.packaging.deb import testing
                 key = key or stack.enter_context(testing.signing_key())
                 if (self.directory / "dist").exists():
                     shutil.rmtree(self.directory / "dist")
@@ -195,7 +195,7 @@ def main(argv: list[str]) -> int:
     names = options.check or list(CHECKS)
     if set(names) - set(CHECKS):
         parser.error("choose checks from " + ", ".join(CHECKS))
-    header = pathlib.Path("core/build/release.h").read_text()
+    header = pathlib.Path("core/base/build/release.h").read_text()
     checks = Round(pathlib.Path(".cache/release-checks",
                                 re.findall(r'"(\d+\.[^"]+)"', header)[0]),
                    re.compile(options.only))

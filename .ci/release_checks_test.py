@@ -39,8 +39,8 @@ class RoundTest(unittest.TestCase):
         self.enterContext(contextlib.chdir(directory))
         release_checks.BAZEL = "./dev"
         pathlib.Path("dev").write_text(DEV)
-        self.commit("""git init -q; chmod +x dev; mkdir -p core/build .cache
-            echo .cache >.gitignore; echo '"1.0"' >core/build/release.h""")
+        self.commit("""git init -q; chmod +x dev; mkdir -p core/base/build .cache
+            echo .cache >.gitignore; echo '"1.0"' >core/base/build/release.h""")
 
     def test_a_hunt_passes_once_its_failures_are_listed(self):
         self.expect("hunt", 1, "hunt --minutes=30 .*")  # It does not build.

@@ -19,7 +19,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "bench/floor/measure.h"
-#include "core/allocator/allocator.h"
+#include "core/master/allocator/allocator.h"
 
 namespace quorate::bench {
 namespace {

@@ -9,12 +9,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/http/client.h"
-#include "core/http/gzip.h"
-#include "core/http/parser.h"
-#include "core/http/recordio.h"
-#include "core/http/server.h"
-#include "core/http/testing/fakes.h"
+#include "core/base/http/client.h"
+#include "core/base/http/gzip.h"
+#include "core/base/http/parser.h"
+#include "core/base/http/recordio.h"
+#include "core/base/http/server.h"
+#include "core/base/http/testing/fakes.h"
 
 namespace quorate::http {
 namespace {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "core/log/storage/storage.h"
-#include "prod/disk/disk.h"
+#include "prod/platform/disk/disk.h"
 
 namespace quorate::log {
 namespace {

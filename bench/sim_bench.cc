@@ -12,7 +12,7 @@
 // has some; "threads" launches 10 tasks in a second, which run in an executor
 // that the framework has on each agent; "faults" adds 3 faults of each kind in
 // 1,000 seconds (of machines, processes, links, disks and clocks; see
-// sim/swarm/fault_injector.h); "light" launches as many commands, each with an
+// sim/swarms/fault_injector.h); "light" launches as many commands, each with an
 // executor of its own; "storm" is "light" with 20 faults of each kind.
 // The framework refuses what it does not use for as long
 // as frameworks that say nothing. The sizes after the first are simulated for
@@ -39,7 +39,7 @@
 #include "absl/strings/str_split.h"
 #include "bench/floor/measure.h"
 #include "sim/cluster.h"
-#include "sim/swarm/fault_injector.h"
+#include "sim/swarms/fault_injector.h"
 
 namespace quorate::bench {
 namespace {

@@ -22,10 +22,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "bench/floor/measure.h"
+#include "core/cli/migration/file/mesos_objects.h"
 #include "core/master/state/cluster.h"
-#include "core/migration/file/mesos_objects.h"
-#include "sim/whatif/rehearsal.h"
-#include "sim/whatif/testing/sample_export.h"
+#include "sim/simulate/rehearsal.h"
+#include "sim/simulate/testing/sample_export.h"
 
 namespace quorate::bench {
 namespace {

@@ -7,9 +7,9 @@
 #include <cstdint>
 #include <string>
 
-#include "core/auth/acls.h"
-#include "core/auth/credentials.h"
-#include "core/auth/token.h"
+#include "core/security/auth/acls.h"
+#include "core/security/auth/credentials.h"
+#include "core/security/auth/token.h"
 
 namespace quorate::auth {
 namespace {

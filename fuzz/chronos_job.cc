@@ -13,7 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "core/chronos/job/job_reader.h"
 #include "core/chronos/job/job_writer.h"
-#include "core/chronos/schedule/schedule.h"
+#include "core/protocol/schedules/schedule.h"
 #include "fuzz/pieces.h"
 
 namespace quorate::fuzz {

@@ -10,8 +10,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
-#include "core/cli/compose/memory_files.h"
-#include "core/cli/compose/translate.h"
+#include "core/definitions/compose/memory_files.h"
+#include "core/definitions/compose/translate.h"
 #include "fuzz/pieces.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "core/overlay/resolver/lookup.h"
+#include "core/network/overlay/resolver/lookup.h"
 #include "fuzz/pieces.h"
 
 namespace quorate::overlay {

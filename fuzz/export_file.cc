@@ -1,7 +1,7 @@
 // The export file: what is accepted survives a round trip, and can be checked
 // and planned whatever its records hold.
 
-#include "core/migration/file/export_file.h"
+#include "core/cli/migration/file/export_file.h"
 
 #include <glog/logging.h>
 
@@ -9,10 +9,10 @@
 #include <cstdint>
 #include <string>
 
-#include "core/migration/check/check.h"
-#include "core/migration/check/report.h"
-#include "core/migration/file/mesos_objects.h"
-#include "core/migration/importing/plan.h"
+#include "core/cli/migration/check/check.h"
+#include "core/cli/migration/check/report.h"
+#include "core/cli/migration/file/mesos_objects.h"
+#include "core/cli/migration/importing/plan.h"
 #include "fuzz/pieces.h"
 
 namespace quorate::migration {

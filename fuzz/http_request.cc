@@ -17,9 +17,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/http/parser.h"
-#include "core/http/server.h"
-#include "core/http/testing/fakes.h"
+#include "core/base/http/parser.h"
+#include "core/base/http/server.h"
+#include "core/base/http/testing/fakes.h"
 #include "fuzz/parse_trace.h"
 #include "fuzz/pieces.h"
 

@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/http/client.h"
-#include "core/http/parser.h"
-#include "core/http/testing/fakes.h"
+#include "core/base/http/client.h"
+#include "core/base/http/parser.h"
+#include "core/base/http/testing/fakes.h"
 #include "fuzz/parse_trace.h"
 #include "fuzz/pieces.h"
 

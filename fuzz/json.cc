@@ -1,6 +1,6 @@
 // JSON of the v1 API: what was read once, written, and read again is the same.
 
-#include "core/api/json.h"
+#include "core/protocol/api/json.h"
 
 #include <glog/logging.h>
 
@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <string>
 
-#include "core/api/agent.pb.h"
-#include "core/api/scheduler.pb.h"
+#include "core/protocol/api/agent.pb.h"
+#include "core/protocol/api/scheduler.pb.h"
 #include "fuzz/pieces.h"
 
 namespace quorate::fuzz {

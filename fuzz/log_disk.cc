@@ -9,8 +9,8 @@
 #include <string>
 
 #include "core/log/storage/storage.h"
-#include "sim/disk/file_system.h"
-#include "sim/disk/process_disk.h"
+#include "sim/world/file_system.h"
+#include "sim/world/process_disk.h"
 
 namespace quorate::fuzz {
 namespace {

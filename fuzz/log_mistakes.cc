@@ -1,7 +1,7 @@
 // The input makes the decisions of an operator who forms, grows, shrinks and
 // recovers a log of whole replicas, and who clones machines, reverts snapshots,
 // mistypes flags, and restores or forces on several hosts. See
-// sim/swarm/log/mistakes.h for what must hold.
+// sim/swarms/log/mistakes.h for what must hold.
 
 #include <glog/logging.h>
 
@@ -10,7 +10,7 @@
 #include <memory>
 
 #include "fuzz/pieces.h"
-#include "sim/swarm/log/mistakes.h"
+#include "sim/swarms/log/mistakes.h"
 #include "sim/world/world.h"
 
 namespace quorate::fuzz {

@@ -9,16 +9,16 @@
 #include <string>
 
 #include "absl/strings/str_split.h"
-#include "core/marathon/catalog/dependencies.h"
-#include "core/marathon/catalog/edits.h"
-#include "core/marathon/json/diff.h"
-#include "core/marathon/json/stored.h"
-#include "core/marathon/json/text.h"
-#include "core/marathon/json/write.h"
-#include "core/marathon/requests/group_edits.h"
-#include "core/marathon/requests/label_selector.h"
-#include "core/marathon/spec/id.h"
-#include "core/marathon/testing/test_catalog.h"
+#include "core/definitions/catalog/dependencies.h"
+#include "core/definitions/catalog/edits.h"
+#include "core/definitions/json/diff.h"
+#include "core/definitions/json/stored.h"
+#include "core/definitions/json/text.h"
+#include "core/definitions/json/write.h"
+#include "core/definitions/requests/group_edits.h"
+#include "core/definitions/requests/label_selector.h"
+#include "core/definitions/spec/id.h"
+#include "core/definitions/testing/test_catalog.h"
 #include "fuzz/pieces.h"
 
 namespace quorate::marathon {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/http/parser.h"
+#include "core/base/http/parser.h"
 
 namespace quorate::fuzz {
 

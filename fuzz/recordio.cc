@@ -1,7 +1,7 @@
 // RecordIO: any bytes survive a round trip, and decoding does not depend on how
 // the input is split.
 
-#include "core/http/recordio.h"
+#include "core/base/http/recordio.h"
 
 #include <glog/logging.h>
 

@@ -13,11 +13,11 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "core/agent/v0/executor_translation.h"
-#include "core/http/server.h"
-#include "core/http/testing/fakes.h"
-#include "core/v0/message.h"
-#include "core/v0/scheduler_translation.h"
+#include "core/base/http/server.h"
+#include "core/base/http/testing/fakes.h"
+#include "core/framework/v0/executor_translation.h"
+#include "core/framework/v0/message.h"
+#include "core/framework/v0/scheduler_translation.h"
 #include "fuzz/pieces.h"
 
 namespace quorate::fuzz {

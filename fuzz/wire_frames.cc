@@ -15,10 +15,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/http/testing/fakes.h"
-#include "core/wire/frame.h"
-#include "core/wire/link.h"
-#include "core/wire/port.h"
+#include "core/base/http/testing/fakes.h"
+#include "core/protocol/link/frame.h"
+#include "core/protocol/link/link.h"
+#include "core/protocol/link/port.h"
 #include "fuzz/pieces.h"
 
 namespace quorate::fuzz {

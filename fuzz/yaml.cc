@@ -6,8 +6,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/cli/definitions/document.h"
-#include "core/cli/definitions/yaml_reader.h"
+#include "core/base/yaml/document.h"
+#include "core/base/yaml/yaml_reader.h"
 #include "fuzz/pieces.h"
 
 namespace quorate::cli {

@@ -15,12 +15,12 @@
 
 #include "io/environment.h"
 #include "prod/containers/containers.h"
-#include "prod/disk/disk.h"
 #include "prod/event_loop.h"
-#include "prod/network/network.h"
-#include "prod/runtime/random.h"
-#include "prod/tls/options.h"
-#include "prod/zookeeper/coordination.h"
+#include "prod/platform/disk/disk.h"
+#include "prod/platform/network/network.h"
+#include "prod/platform/runtime/random.h"
+#include "prod/platform/tls/options.h"
+#include "prod/platform/zookeeper/coordination.h"
 
 namespace quorate::prod {
 

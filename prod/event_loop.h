@@ -25,7 +25,7 @@
 #include <vector>
 
 #include "io/clock.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 

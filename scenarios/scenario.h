@@ -23,7 +23,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "sim/swarm/plan.h"
+#include "sim/swarms/plan/plan.h"
 #include "sim/world/world.h"
 
 namespace quorate::scenarios {

@@ -86,7 +86,7 @@ def scenario_suite(
         seeds = 3,
         long_seeds = 40,
         quick_kept_seeds = False,
-        precompiled = "//core/api:precompiled",
+        precompiled = "//core/protocol/api:precompiled",
         **kwargs):
     """Declares the scenarios of this package, and their tests.
 

@@ -25,13 +25,13 @@
 #include "sim/checkers/cluster/registry_linearizability.h"
 #include "sim/checkers/log/log_agreement.h"
 #include "sim/cluster/cluster_checks.h"
-#include "sim/cluster/log_disks.h"
-#include "sim/cluster/node.h"
-#include "sim/network/network.h"
-#include "sim/workloads/console.h"
-#include "sim/workloads/framework.h"
+#include "sim/cluster/log/log_disks.h"
+#include "sim/cluster/nodes/node.h"
+#include "sim/cluster/workloads/console.h"
+#include "sim/cluster/workloads/framework.h"
+#include "sim/world/coordination.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
-#include "sim/zookeeper/coordination.h"
 
 namespace quorate::sim {
 

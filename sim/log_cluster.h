@@ -17,9 +17,9 @@
 #include "sim/checkers/log/durability.h"
 #include "sim/checkers/log/log_agreement.h"
 #include "sim/checkers/log/recoverability.h"
-#include "sim/cluster/log_disks.h"
-#include "sim/network/network.h"
+#include "sim/cluster/log/log_disks.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim {

@@ -8,7 +8,7 @@ The files of a unit are checked together, as they are compiled. A unit that
 was clean is skipped until one of its files, a header of ours that they include,
 the configuration, a library or the tool changes. Run from the repository's
 root. With CLANG_TIDY_PLAN=PLAN in the environment, Bazel is not needed. A plan
-with --unreleased covers only the files that differ from the last release.
+with --unreleased covers only the files whose code differs from the last release.
 """
 
 import collections
@@ -36,6 +36,8 @@ CONFIG = pathlib.Path(".clang-tidy")
 RELEASES = pathlib.Path("CHANGELOG.md")
 
 _INCLUDE = re.compile(rb'^\s*#\s*include\s*["<]([^">]+)', re.MULTILINE)
+# The lines that change when files move: includes, guards and comments.
+_NOT_CODE = r"^(#include \"|#(ifndef|define|endif  //) QUORATE_| *//|$)"
 # These only concern the output or the build's precompiled headers, which belong
 # to another version of clang.
 _DROPPED = {"-MD", "-Werror", "-fcolor-diagnostics", "-fno-exceptions", "-O0",
@@ -46,8 +48,8 @@ _LINE_MARKER = re.compile(r'^#line 1 "(.*)"$', re.MULTILINE)
 # Most of the time would go into these. They are precompiled, but only for
 # files that include them anyway.
 _HEAVY = ("absl/status/statusor.h", "google/protobuf/message.h",
-          "core/api/mesos.pb.h", "core/api/master.pb.h",
-          "core/api/scheduler.pb.h", "core/registry/registry.pb.h",
+          "core/protocol/api/mesos.pb.h", "core/protocol/api/master.pb.h",
+          "core/protocol/api/scheduler.pb.h", "core/coordination/registry/registry.pb.h",
           "core/log/paxos/log.pb.h", "gtest/gtest.h")
 # These come with any of them.
 _COMMON = ("absl/strings/match.h", "absl/strings/numbers.h",
@@ -265,15 +267,21 @@ def run(flags, read_sources):
 
 
 def changed_since_release() -> set[str] | None:
-    """None if the checkout lacks the commit of the last release."""
+    """None if the checkout lacks the commit of the last release.
+
+    A file in which only paths and comments have changed does not count.
+    """
     commit = re.findall(r"^\| \[[\d.]+\]\S* \| (\w+) \|",
                         RELEASES.read_text(encoding="utf-8"), re.MULTILINE)[0]
     try:
-        return set((output_of("git", "diff", "--name-only", commit) +
-                    output_of("git", "ls-files", "--others",
-                              "--exclude-standard")).splitlines())
+        patch = output_of("git", "diff", "--find-renames=30%", "-l0", "-U0",
+                          "--no-ext-diff", "--no-prefix", "-I" + _NOT_CODE,
+                          commit)
+        new = output_of("git", "ls-files", "--others", "--exclude-standard")
     except subprocess.CalledProcessError:
         return None
+    return {*re.findall(r"^\+\+\+ (.*)\n@@", patch, re.MULTILINE),
+            *new.splitlines()}
 
 
 def covering(units: list[str], changed: set[str] | None,

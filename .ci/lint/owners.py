@@ -1,8 +1,8 @@
 """Lets only the owner of a part of Marathon's state assign to it.
 
 The members are public, so the compiler cannot check this. A comment such as
-"Owned by engine/volumes" covers the members up to the next such comment, or to
-the end of the struct.
+"Owned by engine/volumes" or "Owned by A and B" covers the members up to the
+next such comment, or to the end of the struct.
 """
 
 import functools
@@ -10,10 +10,13 @@ import pathlib
 import re
 from collections.abc import Iterator
 
-_ENGINE = "core/marathon/engine/"
+_MARATHON = "core/marathon/"
+# These build the state when it is loaded.
+_LOADERS = (_MARATHON + "state/", _MARATHON + "older_records/")
 _STATE = pathlib.Path("core/marathon/state")
 _OWNED = re.compile(
-    r"Owned by engine/(\w+)(.*?)(?=Owned by engine/|^\};)", re.M | re.S)
+    r"Owned by ([\w/]+(?: and engine/\w+)?)(.*?)(?=Owned by |^\};)",
+    re.M | re.S)
 _MEMBER = re.compile(r"^  \w[^(=;\n]* (\w+)(?: = [^;]*)?;", re.M)
 # The engine's names for a Workload or a State.
 _OBJECT = (r"(?:\b(?:workload|state)_?(?:\(\))?|Workload(?:For|Of)?\([^;()]*\))"
@@ -39,12 +42,14 @@ def _owners() -> dict[str, str]:
 
 def check_owners(path: str, text: str) -> Iterator[tuple[int, str, str]]:
     """Yields the line, the rule and a message for each foreign change."""
-    if not path.startswith(_ENGINE) or path.endswith("_test.cc"):
+    if (not path.startswith(_MARATHON) or path.startswith(_LOADERS)
+            or path.endswith("_test.cc")):
         return
     for pattern in _CHANGES:
         for match in pattern.finditer(text):
             owner = _owners().get(match["member"])
-            if owner and not path.startswith(f"{_ENGINE}{owner}/"):
+            if owner and not any(path.startswith(f"{_MARATHON}{directory}/")
+                                 for directory in owner.split(" and ")):
                 yield text.count("\n", 0, match.start()) + 1, "state-owner", (
-                    f"only engine/{owner} changes `{match['member']}`: "
+                    f"only {owner} may change `{match['member']}`: "
                     "call a function of that directory")

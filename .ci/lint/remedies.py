@@ -1,6 +1,6 @@
 """Checks the `mesos` commands that messages name, with their verbs and flags.
 
-A command that the program completes must come from core/problems/remedies.h,
+A command that the program completes must come from core/protocol/problems/remedies.h,
 and through AdviceUnless if its precondition may fail.
 
 usage: remedies.py FLAGS_PAGE SOURCE...
@@ -21,7 +21,7 @@ _MENTION = re.compile(r"(?:['`]|<code>)mesos ([^'`\"<]+)")
 _UNFINISHED = re.compile(r"['`]mesos ([a-z][^'`\"\n]*)\"")
 _WORD = re.compile(r"[a-z][a-z-]*")
 _FLAG = re.compile(r"--(?:no-)?([a-z][a-z_-]*)")
-_TABLE = pathlib.Path("core/problems/remedies.h")
+_TABLE = pathlib.Path("core/protocol/problems/remedies.h")
 _CONDITIONAL = re.compile(r"case (\w+):(?=(?:\s+case \w+:)*\s+return !)")
 _UNCHECKED = re.compile(r"\bAdvice\(\s*(?:problems::)?Remedy::(\w+)")
 _COMMON_FLAGS = ("help", "json", "master", "profile")
@@ -86,7 +86,7 @@ def main(page: str, *names: str) -> int:
             pathlib.Path(name).read_text("utf-8"), helps)
     ] + [
         f"{name}: a message builds 'mesos {start}...' itself; use Advice() of "
-        "core/problems/remedies.h, whose commands are tested"
+        "core/protocol/problems/remedies.h, whose commands are tested"
         for name in names if not name.endswith(".tsx")
         for start in built_commands(pathlib.Path(name).read_text("utf-8"))
     ] + [

@@ -19,7 +19,6 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
-import imports  # pylint: disable=wrong-import-position
 import mutations  # pylint: disable=wrong-import-position
 import owners  # pylint: disable=wrong-import-position
 import source  # pylint: disable=wrong-import-position
@@ -28,6 +27,9 @@ MAX_FILE_LINES = 800
 MAX_FUNCTION_LINES = 60
 BASELINE = pathlib.Path(".ci/lint/functions.txt")
 
+# Any other directory in a checkout belongs to its user.
+PROJECT = ("bench", "core", "fuzz", "io", "prod", "scenarios", "sim",
+           "third_party")
 # These must run the same in both worlds, so they get all of this from io.
 DETERMINISTIC = ("core", "sim")
 
@@ -260,7 +262,7 @@ def check_visibility(path, text, lines):
         return
     for match in re.finditer("//visibility:public", text):
         yield lines.of(match.start()), "visibility", (
-            "use //:%s_users" % folder_of(path))
+            "use the group NAME_users that the directories beside it use")
 
 
 def allowed(text):
@@ -276,7 +278,6 @@ def check_cpp(path, text, header=""):
     """All rules for one C++ file but the ratchet. Yields (line, rule, why)."""
     code, lines = source.strip(text), source.Lines(text)
     yield from check_layers(path, text, lines)
-    yield from imports.check_core_order(path, text)
     yield from owners.check_owners(path, text)
     yield from check_include_guard(path, text, lines)
     yield from check_using_namespace(code, lines)
@@ -290,8 +291,6 @@ def check_cpp(path, text, header=""):
 def check_file(path, text, header=""):
     """Findings (line, rule, message) of one file, by line."""
     lines = source.Lines(text)
-    if path.endswith(".proto"):
-        return list(imports.check_core_order(path, text))
     findings = list(check_file_size(text))
     if not path.startswith(".ci/lint/"):
         findings += check_leftovers(text, lines)
@@ -354,8 +353,7 @@ def updated_baseline(found, baseline):
 
 
 def our_files():
-    patterns = ["*.cc", "*.h", "*.py", "*.sh", "*.bzl", "*BUILD.bazel", "dev",
-                "*.proto"]
+    patterns = ["*.cc", "*.h", "*.py", "*.sh", "*.bzl", "*BUILD.bazel", "dev"]
     names = subprocess.check_output(
         ["git", "ls-files", "-co", "--exclude-standard", "--", *patterns],
         text=True)
@@ -385,7 +383,7 @@ def main(argv):
         text = file.read_text(encoding="utf-8")
         for finding in check_file(path, text, header_of(path)):
             findings.append((path, *finding))
-        if path.endswith((".cc", ".h")) and not imports.is_outside(path):
+        if path.endswith((".cc", ".h")) and folder_of(path) in PROJECT:
             functions += long_functions(path, text)
             calls += mutations.calls_of(path, text, source.strip(text))
     if update:

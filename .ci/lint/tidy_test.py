@@ -24,7 +24,7 @@ class DeterminismTest(unittest.TestCase):
             with self.subTest(text):
                 self.assertEqual(rules(text), {rule})
                 self.assertEqual(rules(text, "sim/world/world.cc"), {rule})
-                self.assertEqual(rules(text, "prod/runtime/event_loop.cc"), set())
+                self.assertEqual(rules(text, "prod/platform/runtime/event_loop.cc"), set())
 
     def assert_passes(self, *texts):
         for text in texts:
@@ -162,15 +162,6 @@ class FrameTest(unittest.TestCase):
             rules('#include "prod/x.h"\n', "sim/world/world.cc"), {"layers"})
         self.assertEqual(rules('#include "io/clock.h"\n'), set())
         self.assertEqual(rules('#include "core/x.h"\n', "prod/m.cc"), set())
-
-    def test_core_order(self):
-        agent = '#include "core/agent/agent.h"\n'
-        for path in "core/marathon/a.cc", "core/v0/a.h", "core/unlisted/a.cc":
-            self.assertEqual(rules(agent, path), {"core-order"})
-        for path in "core/agent/b/a.cc", "core/cli/a.cc", "core/v0/a_test.cc":
-            self.assertEqual(rules(agent, path), set())
-        self.assertEqual(rules('import "core/log/a.proto";', "core/api/b.proto"),
-                         {"core-order"})
 
     def test_state_owner(self):
         own = "core/marathon/engine/placement/a.cc"

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/agent/options.h"
+#include "core/agent/state/options.h"
 #include "core/base/queue_size.h"
 #include "io/environment.h"
 

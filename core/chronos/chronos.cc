@@ -9,13 +9,13 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/json/writer.h"
 #include "core/chronos/http/api.h"
 #include "core/chronos/http/notifier.h"
 #include "core/chronos/leader.h"
 #include "core/chronos/metrics.h"
-#include "core/framework_host/framework_host.h"
-#include "core/json/writer.h"
-#include "core/monitoring/exposition.h"
+#include "core/framework/host/framework_host.h"
+#include "core/protocol/monitoring/exposition.h"
 #include "io/status_macros.h"
 #include "io/transport/transport.h"
 

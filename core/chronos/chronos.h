@@ -8,8 +8,8 @@
 #ifndef QUORATE_CORE_CHRONOS_CHRONOS_H_
 #define QUORATE_CORE_CHRONOS_CHRONOS_H_
 
-#include "core/chronos/options.h"
-#include "core/framework_host/framework.h"
+#include "core/chronos/job/options.h"
+#include "core/framework/host/framework.h"
 
 namespace quorate::chronos {
 

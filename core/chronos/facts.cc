@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
 
 namespace quorate::chronos {
 

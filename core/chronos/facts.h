@@ -7,8 +7,8 @@
 #include <string>
 
 #include "core/chronos/engine/job_table.h"
-#include "core/chronos/options.h"
-#include "core/rights/caller.h"
+#include "core/chronos/job/options.h"
+#include "core/security/rights/caller.h"
 
 namespace quorate::chronos {
 

@@ -6,16 +6,16 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "core/auth/request_shares.h"
+#include "core/base/web/change_stream.h"
 #include "core/chronos/engine/engine.h"
 #include "core/chronos/http/notifier.h"
+#include "core/chronos/job/options.h"
 #include "core/chronos/mesos/session.h"
-#include "core/chronos/options.h"
 #include "core/chronos/stored_notifications.h"
-#include "core/framework_host/framework.h"
-#include "core/history/history.h"
-#include "core/store/store.h"
-#include "core/web/change_stream.h"
+#include "core/coordination/store/store.h"
+#include "core/framework/history/history.h"
+#include "core/framework/host/framework.h"
+#include "core/security/auth/request_shares.h"
 #include "io/environment.h"
 
 namespace quorate::chronos {

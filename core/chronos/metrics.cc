@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/json/writer.h"
-#include "core/monitoring/exposition.h"
-#include "core/monitoring/help.h"
+#include "core/base/json/writer.h"
+#include "core/protocol/monitoring/exposition.h"
+#include "core/protocol/monitoring/help.h"
 
 namespace quorate::chronos {
 namespace {

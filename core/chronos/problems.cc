@@ -7,8 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/api/mesos.pb.h"
-#include "core/problems/remedies.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "core/protocol/problems/remedies.h"
 
 namespace quorate::chronos {
 namespace {

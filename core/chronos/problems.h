@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "core/chronos/engine/job_table.h"
-#include "core/problems/problem.h"
-#include "core/problems/report.h"
+#include "core/protocol/problems/problem.h"
+#include "core/protocol/problems/report.h"
 
 namespace quorate::chronos {
 

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "core/chronos/http/notifier.h"
-#include "core/store/store.h"
+#include "core/coordination/store/store.h"
 
 namespace quorate::chronos {
 

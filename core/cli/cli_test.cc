@@ -7,14 +7,14 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/api/master.pb.h"
+#include "core/base/http/server.h"
+#include "core/base/http/testing/fakes.h"
+#include "core/base/text/table.h"
+#include "core/base/text/terminal.h"
 #include "core/cli/disagreements.h"
 #include "core/cli/survey.h"
-#include "core/cli/table.h"
-#include "core/cli/terminal.h"
 #include "core/cli/views.h"
-#include "core/http/server.h"
-#include "core/http/testing/fakes.h"
+#include "core/protocol/api/master.pb.h"
 
 namespace quorate::cli {
 namespace {

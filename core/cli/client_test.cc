@@ -1,13 +1,13 @@
-// The decoders and rules of core/client, which the commands share.
+// The decoders and rules of core/protocol/client, which the commands share.
 
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/client/apps.h"
-#include "core/client/deployments.h"
-#include "core/client/instances.h"
-#include "core/client/jobs.h"
-#include "core/client/tasks.h"
+#include "core/protocol/client/apps.h"
+#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/instances.h"
+#include "core/protocol/client/jobs.h"
+#include "core/protocol/client/tasks.h"
 #include "gtest/gtest.h"
 
 namespace quorate::cli {

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/cli/table.h"
+#include "core/base/text/table.h"
 
 namespace quorate::cli {
 namespace {

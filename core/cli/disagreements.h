@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "core/base/json/writer.h"
 #include "core/cli/survey.h"
-#include "core/json/writer.h"
 
 namespace quorate::cli {
 

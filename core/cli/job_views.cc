@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "core/cli/table.h"
+#include "core/base/text/table.h"
 
 namespace quorate::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "core/client/jobs.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
+#include "core/protocol/client/jobs.h"
 
 namespace quorate::cli {
 

@@ -6,9 +6,9 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "core/cli/table.h"
-#include "core/client/codes.h"
-#include "core/client/refusal.h"
+#include "core/base/text/table.h"
+#include "core/protocol/client/codes.h"
+#include "core/protocol/client/refusal.h"
 
 namespace quorate::cli {
 namespace {

@@ -19,9 +19,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/client/quorum.h"
-#include "core/http/client.h"
-#include "core/json/value.h"
+#include "core/base/http/client.h"
+#include "core/base/json/value.h"
+#include "core/protocol/client/quorum.h"
 #include "io/clock.h"
 #include "io/network.h"
 

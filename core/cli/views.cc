@@ -7,12 +7,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/api/json.h"
+#include "core/base/json/writer.h"
+#include "core/base/text/table.h"
 #include "core/cli/disagreements.h"
-#include "core/cli/table.h"
-#include "core/client/maintenance.h"
-#include "core/client/quorum.h"
-#include "core/json/writer.h"
+#include "core/protocol/api/json.h"
+#include "core/protocol/client/maintenance.h"
+#include "core/protocol/client/quorum.h"
 #include "core/resources/amount.h"
 #include "core/resources/attributes.h"
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "core/api/master.pb.h"
 #include "core/cli/survey.h"
-#include "core/client/cluster.h"
+#include "core/protocol/api/master.pb.h"
+#include "core/protocol/client/cluster.h"
 #include "io/clock.h"
 
 namespace quorate::cli {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/election/master_url.h"
+#include "core/coordination/election/master_url.h"
 #include "io/coordination.h"
 #include "io/environment.h"
 

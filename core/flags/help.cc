@@ -1,7 +1,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/build/git_sha.h"
+#include "core/base/build/git_sha.h"
 #include "core/flags/flag_table.h"
 #include "core/flags/flags.h"
 

@@ -9,7 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/text/text.h"
+#include "core/base/text/text.h"
 #include "io/status_macros.h"
 
 namespace quorate::flags {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/json/copy.h"
 #include "core/flags/text.h"
-#include "core/json/copy.h"
 
 namespace quorate::hosts {
 

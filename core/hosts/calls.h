@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "core/client/channel.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
+#include "core/protocol/client/channel.h"
 
 namespace quorate::hosts {
 

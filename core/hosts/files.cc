@@ -8,10 +8,10 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/crypto/secret.h"
+#include "core/base/crypto/secret.h"
+#include "core/base/http/url.h"
+#include "core/base/json/copy.h"
 #include "core/hosts/key_plan.h"
-#include "core/http/url.h"
-#include "core/json/copy.h"
 #include "io/status_macros.h"
 
 namespace quorate::hosts {

@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/client/decode.h"
 #include "core/hosts/join_token.h"
 #include "core/hosts/pki.h"
+#include "core/protocol/client/decode.h"
 
 namespace quorate::hosts {
 

@@ -7,7 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/crypto/secret.h"
+#include "core/base/crypto/secret.h"
 
 namespace quorate::hosts {
 namespace {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/client/hosts.h"
 #include "core/hosts/calls.h"
+#include "core/protocol/client/hosts.h"
 #include "io/status_macros.h"
 
 namespace quorate::hosts {

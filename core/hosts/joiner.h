@@ -24,8 +24,8 @@
 #include <string>
 #include <vector>
 
-#include "core/client/channel.h"
 #include "core/hosts/files.h"
+#include "core/protocol/client/channel.h"
 
 namespace quorate::hosts {
 

@@ -14,8 +14,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "core/crypto/secret.h"
-#include "core/json/copy.h"
+#include "core/base/crypto/secret.h"
+#include "core/base/json/copy.h"
 #include "io/status_macros.h"
 
 namespace quorate::hosts {
@@ -24,7 +24,7 @@ namespace {
 constexpr size_t kSeedDigits = 64;
 constexpr size_t kPasswordDigits = 32;
 constexpr size_t kPasswordSaltBytes = 16;
-// These are the limits of the files' readers in core/auth.
+// These are the limits of the files' readers in core/security/auth.
 constexpr size_t kMaxPasswords = 4;
 constexpr size_t kMaxEncryptionKeys = 16;
 constexpr char kLinkSeparator[] = "# The next certificate links authorities.\n";

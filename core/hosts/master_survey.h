@@ -15,8 +15,8 @@
 #include <string>
 #include <vector>
 
-#include "core/client/channel.h"
 #include "core/hosts/key_plan.h"
+#include "core/protocol/client/channel.h"
 
 namespace quorate::hosts {
 

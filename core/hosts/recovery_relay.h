@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "core/client/channel.h"
+#include "core/protocol/client/channel.h"
 
 namespace quorate::hosts {
 

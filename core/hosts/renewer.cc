@@ -7,9 +7,9 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/build/release.h"
+#include "core/base/build/release.h"
+#include "core/base/json/copy.h"
 #include "core/hosts/calls.h"
-#include "core/json/copy.h"
 #include "io/status_macros.h"
 
 namespace quorate::hosts {

@@ -18,11 +18,11 @@
 #include <string>
 #include <vector>
 
-#include "core/client/channel.h"
+#include "core/base/json/value.h"
 #include "core/hosts/files.h"
 #include "core/hosts/master_survey.h"
 #include "core/hosts/recovery_relay.h"
-#include "core/json/value.h"
+#include "core/protocol/client/channel.h"
 #include "io/environment.h"
 
 namespace quorate::hosts {

@@ -28,7 +28,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/wire/link.h"
+#include "core/protocol/link/link.h"
 #include "io/environment.h"
 
 namespace quorate::log {

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "core/marathon/engine/older_records.h"
-#include "core/marathon/storage/keys.h"
+#include "core/marathon/older_records/older_records.h"
+#include "core/marathon/state/storage/keys.h"
 #include "io/environment.h"
 #include "io/status_macros.h"
 #include "io/transport/transport.h"

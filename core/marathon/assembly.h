@@ -10,14 +10,14 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "core/marathon/api/api.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/engine/extension.h"
-#include "core/marathon/engine/floating_address.h"
-#include "core/marathon/engine/operations/parts.h"
-#include "core/marathon/engine/projects/parts.h"
-#include "core/marathon/engine/volumes/parts.h"
-#include "core/marathon/http/api.h"
-#include "core/marathon/http/ingress_parts.h"
+#include "core/marathon/ingress/floating_address.h"
+#include "core/marathon/ingress/parts.h"
+#include "core/marathon/operations/parts.h"
+#include "core/marathon/projects/parts.h"
+#include "core/marathon/volumes/parts.h"
 
 namespace quorate::marathon {
 

@@ -7,14 +7,14 @@
 #include <string>
 #include <utility>
 
-#include "core/framework_host/framework_host.h"
-#include "core/history/view.h"
+#include "core/framework/history/view.h"
+#include "core/framework/host/framework_host.h"
+#include "core/marathon/api/api.h"
 #include "core/marathon/assembly.h"
-#include "core/marathon/certificates/issuer.h"
+#include "core/marathon/engine/context/recorder.h"
 #include "core/marathon/engine/engine.h"
-#include "core/marathon/engine/recorder.h"
-#include "core/marathon/http/api.h"
-#include "core/marathon/tasks/ids.h"
+#include "core/marathon/ingress/issuer.h"
+#include "core/marathon/planning/tasks/ids.h"
 #include "io/transport/transport.h"
 
 namespace quorate::marathon {

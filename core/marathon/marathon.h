@@ -9,9 +9,9 @@
 
 #include <functional>
 
-#include "core/framework_host/framework.h"
-#include "core/marathon/engine/options.h"
-#include "core/marathon/spec/rules.h"
+#include "core/definitions/spec/rules.h"
+#include "core/framework/host/framework.h"
+#include "core/marathon/engine/context/options.h"
 
 namespace quorate::marathon {
 

@@ -13,7 +13,7 @@
 #include "absl/status/status.h"
 #include "core/base/queue_size.h"
 #include "core/base/version.h"
-#include "core/master/options.h"
+#include "core/master/state/options.h"
 #include "io/environment.h"
 
 namespace quorate::registry {

@@ -11,8 +11,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "core/api/mesos.pb.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "core/resources/amount.h"
 #include "core/resources/resource_codec.h"
 

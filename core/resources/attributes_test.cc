@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "core/api/mesos.pb.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
+#include "core/protocol/api/mesos.pb.h"
 
 namespace quorate {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "core/api/mesos.pb.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "core/resources/resource_codec.h"
 
 namespace quorate {

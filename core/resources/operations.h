@@ -11,7 +11,7 @@
 #define QUORATE_CORE_RESOURCES_OPERATIONS_H_
 
 #include "absl/status/statusor.h"
-#include "core/api/mesos.pb.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "core/resources/resources.h"
 
 namespace quorate {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/json.h"
+#include "core/protocol/api/json.h"
 
 namespace quorate {
 namespace {

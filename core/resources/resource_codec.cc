@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/api/json.h"
+#include "core/protocol/api/json.h"
 #include "core/resources/resources.h"
 #include "core/resources/roles.h"
 #include "io/status_macros.h"

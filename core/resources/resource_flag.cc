@@ -8,10 +8,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/api/json.h"
-#include "core/api/mesos.pb.h"
+#include "core/base/json/value.h"
 #include "core/flags/text.h"
-#include "core/json/value.h"
+#include "core/protocol/api/json.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "core/resources/resource_codec.h"
 #include "core/resources/resources.h"
 

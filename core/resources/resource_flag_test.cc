@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/api/mesos.pb.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "core/resources/attributes.h"
 #include "core/resources/resources.h"
 

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/json.h"
-#include "core/api/mesos.pb.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
+#include "core/protocol/api/json.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "core/resources/amount.h"
 #include "core/resources/roles.h"
 

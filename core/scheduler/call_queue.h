@@ -16,7 +16,7 @@
 #include <functional>
 #include <utility>
 
-#include "core/api/scheduler.pb.h"
+#include "core/protocol/api/scheduler.pb.h"
 #include "core/scheduler/scheduler.h"
 #include "io/clock.h"
 

@@ -9,9 +9,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/api/json.h"
-#include "core/api/task_state.h"
-#include "core/crypto/secret.h"
+#include "core/base/crypto/secret.h"
+#include "core/protocol/api/json.h"
+#include "core/protocol/api/task_state.h"
 #include "core/resources/resources.h"
 #include "core/scheduler/execute_request.h"
 #include "core/scheduler/scheduler.h"

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/api/media.h"
-#include "core/election/election.h"
+#include "core/coordination/election/election.h"
+#include "core/protocol/api/media.h"
 #include "io/environment.h"
 
 namespace quorate::scheduler {

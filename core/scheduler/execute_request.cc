@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "core/resources/match.h"
 #include "core/scheduler/task_json.h"
 #include "io/status_macros.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/wire/room/room.h"
+#include "core/protocol/wire/room.h"
 
 namespace quorate::scheduler {
 

@@ -1,4 +1,4 @@
-// A framework's side of core/wire/room/room.h.
+// A framework's side of core/protocol/wire/room.h.
 
 #ifndef QUORATE_CORE_SCHEDULER_ROOM_CLIENT_H_
 #define QUORATE_CORE_SCHEDULER_ROOM_CLIENT_H_
@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "core/protocol/wire/room.pb.h"
 #include "core/scheduler/call_queue.h"
-#include "core/wire/room/room.pb.h"
 #include "io/clock.h"
 
 namespace quorate::scheduler {

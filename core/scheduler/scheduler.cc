@@ -7,15 +7,15 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/local_message.h"
 #include "core/base/backoff.h"
-#include "core/election/election.h"
-#include "core/http/client.h"
-#include "core/http/timeout.h"
-#include "core/http/url.h"
-#include "core/scheduler/subscription.h"
-#include "core/wire/leader_term.h"
-#include "core/wire/subscribe_attempt.h"
+#include "core/base/http/client.h"
+#include "core/base/http/timeout.h"
+#include "core/base/http/url.h"
+#include "core/coordination/election/election.h"
+#include "core/protocol/api/local_message.h"
+#include "core/protocol/api/subscription.h"
+#include "core/protocol/wire/leader_term.h"
+#include "core/protocol/wire/subscribe_attempt.h"
 
 namespace quorate::scheduler {
 namespace {

@@ -15,9 +15,9 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "core/api/media.h"
-#include "core/api/scheduler.pb.h"
-#include "core/election/election.h"
+#include "core/coordination/election/election.h"
+#include "core/protocol/api/media.h"
+#include "core/protocol/api/scheduler.pb.h"
 #include "io/environment.h"
 #include "io/network.h"
 

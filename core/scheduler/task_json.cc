@@ -3,11 +3,11 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/json.h"
-#include "core/api/mesos.pb.h"
-#include "core/json/copy.h"
-#include "core/json/value.h"
-#include "core/json/writer.h"
+#include "core/base/json/copy.h"
+#include "core/base/json/value.h"
+#include "core/base/json/writer.h"
+#include "core/protocol/api/json.h"
+#include "core/protocol/api/mesos.pb.h"
 
 namespace quorate::scheduler {
 namespace {

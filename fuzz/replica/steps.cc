@@ -13,7 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "core/log/paxos/log.pb.h"
 #include "fuzz/replica/mailbox.h"
-#include "sim/cluster/log_recovery.h"
+#include "sim/cluster/log/log_recovery.h"
 #include "sim/log_cluster.h"
 #include "sim/report/narrator.h"
 

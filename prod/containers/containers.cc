@@ -28,8 +28,8 @@
 #include "prod/containers/oom_score.h"
 #include "prod/containers/sockets.h"
 #include "prod/containers/tools/tool_runner.h"
-#include "prod/disk/disk.h"
-#include "prod/runtime/supervision.h"
+#include "prod/platform/disk/disk.h"
+#include "prod/platform/process/supervision.h"
 
 namespace quorate::prod {
 namespace {

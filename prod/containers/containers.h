@@ -3,7 +3,8 @@
 // A container is a session (a nested one, a process group) and the descendants
 // of its leader. Two optional parts close the gaps in that:
 //
-// * A supervisor (prod/runtime/supervision.h) leads the container. It adopts
+// * A supervisor (prod/platform/process/supervision.h) leads the container. It
+// adopts
 //   daemons, so that they stay descendants, and keeps the exit status.
 // * A cgroup holds every process whatever it does, and enforces limits.
 //
@@ -26,8 +27,8 @@
 #include "prod/containers/cgroups/cgroup_root.h"
 #include "prod/containers/records.h"
 #include "prod/event_loop.h"
-#include "prod/runtime/fork_server.h"
-#include "prod/runtime/process.h"
+#include "prod/platform/process/fork_server.h"
+#include "prod/platform/process/process.h"
 
 namespace quorate::prod {
 

@@ -23,8 +23,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
-#include "prod/disk/disk.h"
 #include "prod/local/probe.h"
+#include "prod/platform/disk/disk.h"
 
 namespace quorate::prod {
 namespace {

@@ -8,7 +8,7 @@
 #include <charconv>
 
 #include "absl/strings/str_cat.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {

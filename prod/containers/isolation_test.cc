@@ -25,9 +25,9 @@
 #include "io/guarded_path.h"
 #include "prod/containers/cgroups/cgroup.h"
 #include "prod/containers/containers.h"
-#include "prod/disk/disk.h"
 #include "prod/local/probe.h"
-#include "prod/runtime/fork_server.h"
+#include "prod/platform/disk/disk.h"
+#include "prod/platform/process/fork_server.h"
 
 namespace quorate::prod {
 namespace {

@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "io/isolation.h"
 #include "prod/containers/records.h"
-#include "prod/runtime/process.h"
+#include "prod/platform/process/process.h"
 
 namespace quorate::prod {
 

@@ -10,8 +10,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "io/status_macros.h"
-#include "prod/disk/disk.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/disk/disk.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {

@@ -27,7 +27,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/log/log_node.h"
-#include "core/wire/port.h"
+#include "core/protocol/link/port.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/options/common.h"

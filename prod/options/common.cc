@@ -11,11 +11,11 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/election/master_names.h"
+#include "core/coordination/election/master_names.h"
 #include "core/hosts/endpoints.h"
 #include "io/status_macros.h"
 #include "prod/options/ip_discovery.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::options {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/election/election.h"
+#include "core/coordination/election/election.h"
 #include "core/flags/flags.h"
 #include "io/clock.h"
 #include "io/network.h"

@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/flags/text.h"
 #include "io/status_macros.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 extern char** environ;
 

@@ -4,7 +4,7 @@
 #ifndef QUORATE_PROD_WEB_BUNDLES_H_
 #define QUORATE_PROD_WEB_BUNDLES_H_
 
-#include "core/web/bundle.h"
+#include "core/base/web/bundle.h"
 
 namespace quorate::prod {
 

@@ -4,13 +4,13 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/coordination/registry/registrar.h"
 #include "core/master/state/cluster.h"
-#include "core/registry/registrar.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
 #include "sim/cluster/agent_disks.h"
-#include "sim/containers/containers.h"
+#include "sim/world/containers.h"
 
 namespace quorate::scenarios {
 namespace {

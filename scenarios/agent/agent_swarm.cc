@@ -9,7 +9,7 @@
 #include "scenarios/agent/output_and_usage.h"
 #include "scenarios/agent/task_outcomes.h"
 #include "scenarios/scenario.h"
-#include "sim/swarm/plan.h"
+#include "sim/swarms/plan/plan.h"
 #include "sim/tests/executor/executor_world.h"
 
 namespace quorate::scenarios {

@@ -10,11 +10,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/base/files/log_index.h"
+#include "core/base/files/log_times.h"
+#include "core/base/json/value.h"
 #include "core/cli/tasks/log_merger.h"
-#include "core/files/log_index.h"
-#include "core/files/log_times.h"
-#include "core/json/value.h"
-#include "sim/containers/script.h"
+#include "sim/world/script.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -3,7 +3,7 @@
 #include <sys/wait.h>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/task_state.h"
+#include "core/protocol/api/task_state.h"
 
 namespace quorate::scenarios {
 

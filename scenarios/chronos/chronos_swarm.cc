@@ -15,8 +15,8 @@
 #include "core/chronos/chronos.h"
 #include "scenarios/chronos/chronos_user.h"
 #include "scenarios/scenario.h"
-#include "sim/frameworks/framework_host_swarm.h"
-#include "sim/frameworks/operator_work.h"
+#include "sim/swarms/frameworks/framework_host_swarm.h"
+#include "sim/swarms/frameworks/operator_work.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -9,7 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
 #include "core/chronos/chronos.h"
-#include "sim/frameworks/operator_work.h"
+#include "sim/swarms/frameworks/operator_work.h"
 
 namespace quorate::scenarios {
 namespace {

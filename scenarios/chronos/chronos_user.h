@@ -7,12 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "core/chronos/options.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
+#include "core/chronos/job/options.h"
 #include "sim/checkers/chronos/run_accounting.h"
 #include "sim/cluster.h"
-#include "sim/frameworks/api_client.h"
-#include "sim/frameworks/framework_host_group.h"
+#include "sim/cluster/frameworks/api_client.h"
+#include "sim/cluster/frameworks/framework_host_group.h"
 
 namespace quorate::scenarios {
 

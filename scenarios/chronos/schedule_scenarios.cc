@@ -7,7 +7,7 @@
 #include "absl/time/time.h"
 #include "scenarios/chronos/chronos_user.h"
 #include "scenarios/scenario.h"
-#include "sim/containers/containers.h"
+#include "sim/world/containers.h"
 
 namespace quorate::scenarios {
 namespace {

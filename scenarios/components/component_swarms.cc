@@ -1,9 +1,9 @@
 // The swarms of single components. See docs/internals/simulator.md.
 
 #include "scenarios/scenario.h"
-#include "sim/swarm/components/swarms.h"
-#include "sim/swarm/log/disk_swarm.h"
-#include "sim/swarm/log/members_swarm.h"
+#include "sim/swarms/components/swarms.h"
+#include "sim/swarms/log/disk_swarm.h"
+#include "sim/swarms/log/members_swarm.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -10,8 +10,8 @@
 #include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
 #include "sim/cluster/agent_disks.h"
-#include "sim/containers/containers.h"
-#include "sim/workloads/holding_step.h"
+#include "sim/cluster/workloads/holding_step.h"
+#include "sim/world/containers.h"
 
 namespace quorate::scenarios {
 namespace {

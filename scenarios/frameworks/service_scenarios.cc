@@ -3,7 +3,7 @@
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
-#include "sim/workloads/service_framework.h"
+#include "sim/cluster/service_framework.h"
 
 namespace quorate::scenarios {
 namespace {

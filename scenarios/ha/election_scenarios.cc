@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/election/election.h"
+#include "core/coordination/election/election.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"

@@ -7,14 +7,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "core/log/tool/client.h"
 #include "core/master/state/cluster.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "scenarios/support/http_probe.h"
 #include "sim/cluster.h"
-#include "sim/disk/file_system.h"
+#include "sim/world/file_system.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -10,8 +10,8 @@
 #include "scenarios/scenario.h"
 #include "scenarios/support/log_steps.h"
 #include "sim/cluster.h"
+#include "sim/cluster/workloads/squatter.h"
 #include "sim/log_cluster.h"
-#include "sim/workloads/squatter.h"
 
 namespace quorate::scenarios {
 namespace {

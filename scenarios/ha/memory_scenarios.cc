@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "core/coordination/registry/registrar.h"
 #include "core/master/state/cluster.h"
-#include "core/registry/registrar.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"

@@ -11,9 +11,9 @@
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
-#include "sim/disk/process_disk.h"
-#include "sim/frameworks/api_client.h"
-#include "sim/swarm/log/operated_log.h"
+#include "sim/cluster/frameworks/api_client.h"
+#include "sim/swarms/log/operated_log.h"
+#include "sim/world/process_disk.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -4,14 +4,14 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/json/copy.h"
-#include "core/json/value.h"
+#include "core/base/json/copy.h"
+#include "core/base/json/value.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "scenarios/support/http_framework.h"
 #include "scenarios/support/http_probe.h"
 #include "sim/cluster.h"
-#include "sim/disk/file_system.h"
+#include "sim/world/file_system.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -5,14 +5,14 @@
 #include <utility>
 #include <vector>
 
+#include "core/coordination/registry/registrar.h"
 #include "core/log/log_node.h"
-#include "core/registry/registrar.h"
-#include "core/wire/port.h"
+#include "core/protocol/link/port.h"
 #include "scenarios/scenario.h"
 #include "sim/checkers/cluster/registry_linearizability.h"
 #include "sim/checkers/log/log_agreement.h"
-#include "sim/network/network.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 
 namespace quorate::scenarios {
 namespace {

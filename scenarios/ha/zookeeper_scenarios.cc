@@ -4,7 +4,7 @@
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
-#include "sim/disk/file_system.h"
+#include "sim/world/file_system.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "scenarios/scenario.h"
 #include "scenarios/stack/stall.h"
-#include "sim/stack/git_server.h"
+#include "sim/cluster/stack/git_server.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -1,5 +1,5 @@
 #include "scenarios/scenario.h"
-#include "sim/stack/sequences/sequences.h"
+#include "sim/user/sequences/sequences.h"
 
 namespace quorate::scenarios {
 namespace {

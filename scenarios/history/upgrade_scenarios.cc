@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "scenarios/scenario.h"
-#include "sim/containers/script.h"
-#include "sim/stack/stack.h"
-#include "sim/stack/stack_swarm.h"
+#include "sim/cluster/stack/stack.h"
+#include "sim/swarms/stack/stack_swarm.h"
+#include "sim/world/script.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -9,12 +9,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/chronos/chronos.h"
+#include "core/cli/migration/importing/importer.h"
 #include "core/marathon/marathon.h"
-#include "core/migration/importing/importer.h"
 #include "scenarios/scenario.h"
 #include "sim/cluster.h"
-#include "sim/frameworks/api_client.h"
-#include "sim/frameworks/framework_host_group.h"
+#include "sim/cluster/frameworks/api_client.h"
+#include "sim/cluster/frameworks/framework_host_group.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -12,11 +12,11 @@
 #include "absl/strings/substitute.h"
 #include "core/chronos/chronos.h"
 #include "core/cli/drain/service_mover.h"
-#include "core/migration/reading/exporter.h"
+#include "core/cli/migration/reading/exporter.h"
 #include "scenarios/scenario.h"
-#include "sim/containers/containers.h"
-#include "sim/provisioning/steps.h"
-#include "sim/whatif/program/study.h"
+#include "sim/models/provisioning/steps.h"
+#include "sim/simulate/program/study.h"
+#include "sim/world/containers.h"
 
 namespace quorate::scenarios {
 namespace {

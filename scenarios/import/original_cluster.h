@@ -14,14 +14,14 @@
 #include <string>
 #include <vector>
 
-#include "core/http/server.h"
+#include "core/base/http/server.h"
 #include "core/marathon/marathon.h"
 #include "sim/cluster.h"
-#include "sim/frameworks/api_client.h"
-#include "sim/frameworks/framework_host_group.h"
-#include "sim/provisioning/remote.h"
-#include "sim/whatif/report/report.pb.h"
-#include "sim/whatif/snapshot/snapshot.h"
+#include "sim/cluster/frameworks/api_client.h"
+#include "sim/cluster/frameworks/framework_host_group.h"
+#include "sim/models/provisioning/remote.h"
+#include "sim/simulate/report/report.pb.h"
+#include "sim/simulate/snapshot/snapshot.h"
 
 namespace quorate::scenarios {
 

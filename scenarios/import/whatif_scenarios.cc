@@ -11,7 +11,7 @@
 #include "absl/strings/substitute.h"
 #include "scenarios/import/original_cluster.h"
 #include "scenarios/scenario.h"
-#include "sim/whatif/report/views.h"
+#include "sim/simulate/report/views.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "core/auth/config.h"
+#include "core/security/auth/config.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"

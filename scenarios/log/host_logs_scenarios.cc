@@ -12,7 +12,7 @@
 
 #include "absl/strings/match.h"
 #include "core/log/hosts/replica_change.h"
-#include "core/wire/port.h"
+#include "core/protocol/link/port.h"
 #include "scenarios/scenario.h"
 #include "sim/log_cluster.h"
 

@@ -3,7 +3,7 @@
 
 #include "scenarios/scenario.h"
 #include "scenarios/support/log_fault_phase.h"
-#include "sim/cluster/log_recovery.h"
+#include "sim/cluster/log/log_recovery.h"
 
 namespace quorate::scenarios {
 namespace {

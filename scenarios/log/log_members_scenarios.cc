@@ -8,7 +8,7 @@
 #include "core/log/paxos/messages.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/log_steps.h"
-#include "sim/cluster/log_recovery.h"
+#include "sim/cluster/log/log_recovery.h"
 #include "sim/log_cluster.h"
 
 namespace quorate::scenarios {

@@ -9,7 +9,7 @@
 #include "absl/strings/match.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/log_fault_phase.h"
-#include "sim/cluster/log_recovery.h"
+#include "sim/cluster/log/log_recovery.h"
 
 namespace quorate::scenarios {
 namespace {

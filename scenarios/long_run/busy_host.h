@@ -7,9 +7,9 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/json/value.h"
-#include "sim/stack/kiosk.h"
-#include "sim/stack/stack_swarm.h"
+#include "core/base/json/value.h"
+#include "sim/cluster/stack/kiosk.h"
+#include "sim/swarms/stack/stack_swarm.h"
 
 namespace quorate::scenarios {
 

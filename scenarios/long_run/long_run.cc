@@ -4,10 +4,10 @@
 #include <map>
 #include <string>
 
-#include "core/framework_host/framework_host.h"
-#include "core/history/history.h"
+#include "core/coordination/registry/registrar.h"
+#include "core/framework/history/history.h"
+#include "core/framework/host/framework_host.h"
 #include "core/master/master.h"
-#include "core/registry/registrar.h"
 #include "scenarios/long_run/busy_host.h"
 #include "scenarios/scenario.h"
 

@@ -9,11 +9,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
-#include "core/auth/config.h"
+#include "core/security/auth/config.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
-#include "sim/auth/hash_cipher.h"
-#include "sim/provisioning/steps.h"
+#include "sim/models/crypto/hash_cipher.h"
+#include "sim/models/provisioning/steps.h"
 
 namespace quorate::scenarios {
 namespace {

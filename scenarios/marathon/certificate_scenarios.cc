@@ -6,10 +6,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/marathon/certificates/acme_client.h"
+#include "core/marathon/ingress/acme_client.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
-#include "sim/auth/hash_cipher.h"
+#include "sim/models/crypto/hash_cipher.h"
 
 namespace quorate::scenarios {
 namespace {

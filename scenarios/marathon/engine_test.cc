@@ -13,12 +13,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
-#include "core/marathon/engine/private_messages.h"
-#include "core/marathon/placement/open_offer.h"
-#include "core/wire/agent_list.pb.h"
+#include "core/marathon/engine/context/private_messages.h"
+#include "core/marathon/planning/open_offer.h"
+#include "core/protocol/wire/agent_list.pb.h"
 #include "scenarios/marathon/marathon_cluster.h"
-#include "sim/provisioning/remote.h"
-#include "sim/provisioning/steps.h"
+#include "sim/models/provisioning/remote.h"
+#include "sim/models/provisioning/steps.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -8,11 +8,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/marathon/engine/transfers/movable_volume.h"
+#include "core/marathon/volumes/movable_volume.h"
 #include "scenarios/marathon/lookup_setup.h"
 #include "scenarios/scenario.h"
-#include "sim/disk/process_disk.h"
-#include "sim/stack/shell/terminal.h"
+#include "sim/user/shell/terminal.h"
+#include "sim/world/process_disk.h"
 
 namespace quorate::scenarios {
 namespace {

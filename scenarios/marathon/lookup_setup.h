@@ -13,9 +13,9 @@
 #include "core/hosts/endpoints.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
-#include "sim/disk/process_disk.h"
-#include "sim/provisioning/steps.h"
-#include "sim/stack/shell/terminal.h"
+#include "sim/models/provisioning/steps.h"
+#include "sim/user/shell/terminal.h"
+#include "sim/world/process_disk.h"
 
 namespace quorate::scenarios {
 

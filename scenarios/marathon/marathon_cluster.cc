@@ -6,8 +6,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "core/auth/config.h"
-#include "sim/containers/containers.h"
+#include "core/security/auth/config.h"
+#include "sim/world/containers.h"
 
 namespace quorate::scenarios {
 

@@ -16,13 +16,13 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/http/server.h"
-#include "core/json/value.h"
+#include "core/base/http/server.h"
+#include "core/base/json/value.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/marathon.h"
 #include "sim/cluster.h"
-#include "sim/frameworks/api_client.h"
-#include "sim/frameworks/framework_host_group.h"
+#include "sim/cluster/frameworks/api_client.h"
+#include "sim/cluster/frameworks/framework_host_group.h"
 
 namespace quorate::scenarios {
 

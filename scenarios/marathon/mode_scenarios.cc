@@ -11,8 +11,8 @@
 #include "absl/strings/str_join.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
-#include "sim/provisioning/remote.h"
-#include "sim/provisioning/steps.h"
+#include "sim/models/provisioning/remote.h"
+#include "sim/models/provisioning/steps.h"
 
 namespace quorate::scenarios {
 namespace {

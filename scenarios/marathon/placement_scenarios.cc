@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
-#include "sim/containers/containers.h"
+#include "sim/world/containers.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -8,12 +8,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
-#include "core/volume_protocol/files/archive.h"
+#include "core/protocol/volumes/archive.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
-#include "sim/provisioning/remote.h"
-#include "sim/provisioning/steps.h"
-#include "sim/volume_tasks/volume_tasks.h"
+#include "sim/models/provisioning/remote.h"
+#include "sim/models/provisioning/steps.h"
+#include "sim/models/volume_tasks/volume_tasks.h"
 
 namespace quorate::scenarios {
 namespace {

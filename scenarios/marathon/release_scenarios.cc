@@ -5,10 +5,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/substitute.h"
-#include "core/volume_protocol/files/archive.h"
+#include "core/protocol/volumes/archive.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
-#include "sim/provisioning/steps.h"
+#include "sim/models/provisioning/steps.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -6,9 +6,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "core/auth/config.h"
+#include "core/base/crypto/secret.h"
 #include "core/chronos/chronos.h"
-#include "core/crypto/secret.h"
+#include "core/security/auth/config.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
 

@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/agent/containerizer/launch_step.h"
+#include "core/base/json/copy.h"
 #include "core/cli/workloads/workload_views.h"
-#include "core/client/deployments.h"
-#include "core/json/copy.h"
+#include "core/protocol/client/deployments.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
 

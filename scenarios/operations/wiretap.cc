@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/http/parser.h"
-#include "sim/network/network.h"
+#include "core/base/http/parser.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 
 namespace quorate::scenarios {
 namespace {

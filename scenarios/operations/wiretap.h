@@ -11,7 +11,7 @@
 #include <functional>
 #include <string>
 
-#include "core/http/message.h"
+#include "core/base/http/message.h"
 #include "sim/world/world.h"
 
 namespace quorate::scenarios {

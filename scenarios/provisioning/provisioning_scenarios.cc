@@ -14,10 +14,10 @@
 #include "scenarios/support/cluster_steps.h"
 #include "scenarios/tasks/task_framework.h"
 #include "sim/cluster.h"
-#include "sim/containers/containers.h"
-#include "sim/disk/process_disk.h"
-#include "sim/provisioning/images.h"
-#include "sim/provisioning/steps.h"
+#include "sim/models/provisioning/images.h"
+#include "sim/models/provisioning/steps.h"
+#include "sim/world/containers.h"
+#include "sim/world/process_disk.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -5,8 +5,8 @@
 #include <csignal>
 
 #include "scenarios/scenario.h"
-#include "sim/network/network.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -12,9 +12,9 @@
 #include "absl/strings/str_split.h"
 #include "scenarios/runner/kept_seeds.h"
 #include "sim/checkers/log/log_agreement.h"
-#include "sim/cluster/node.h"
-#include "sim/network/network.h"
+#include "sim/cluster/nodes/node.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 
 namespace quorate::scenarios {
 namespace {

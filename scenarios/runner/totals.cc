@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
 #include "scenarios/runner/extra_fault.h"
 #include "scenarios/runner/variation.h"
 

@@ -8,11 +8,11 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/auth/ticket.h"
-#include "core/exec/exec_client.h"
+#include "core/protocol/exec/exec_client.h"
+#include "core/security/auth/ticket.h"
 #include "scenarios/scenario.h"
 #include "scenarios/secrets/protected_cluster.h"
-#include "sim/swarm/node_faults.h"
+#include "sim/swarms/node_faults.h"
 
 namespace quorate::scenarios {
 namespace {

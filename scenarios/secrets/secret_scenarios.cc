@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "core/auth/access_token.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
+#include "core/security/auth/access_token.h"
 #include "scenarios/scenario.h"
 #include "scenarios/secrets/protected_cluster.h"
 

@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "scenarios/scenario.h"
 #include "scenarios/secrets/protected_cluster.h"
-#include "sim/swarm/node_faults.h"
+#include "sim/swarms/node_faults.h"
 
 namespace quorate::scenarios {
 namespace {

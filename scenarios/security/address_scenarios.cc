@@ -10,7 +10,7 @@
 #include "core/hosts/address_change.h"
 #include "io/status_macros.h"
 #include "scenarios/scenario.h"
-#include "sim/hosts/model_tls.h"
+#include "sim/cluster/hosts/model_tls.h"
 
 namespace quorate::scenarios {
 namespace {

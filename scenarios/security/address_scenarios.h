@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "sim/hosts/joined_cluster.h"
+#include "sim/cluster/hosts/joined_cluster.h"
 
 namespace quorate::scenarios {
 

@@ -11,19 +11,19 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/crypto/secret.h"
+#include "core/base/crypto/secret.h"
+#include "core/base/http/tunnel.h"
+#include "core/coordination/registry/registrar.h"
 #include "core/hosts/calls.h"
 #include "core/hosts/joiner.h"
-#include "core/http/tunnel.h"
 #include "core/master/host_operations/operation_store.h"
-#include "core/registry/registrar.h"
 #include "scenarios/scenario.h"
 #include "scenarios/security/address_scenarios.h"
 #include "scenarios/security/key_scenarios.h"
 #include "scenarios/security/setting_scenarios.h"
-#include "sim/hosts/joined_cluster.h"
-#include "sim/hosts/model_tls.h"
-#include "sim/swarm/fault_injector.h"
+#include "sim/cluster/hosts/joined_cluster.h"
+#include "sim/cluster/hosts/model_tls.h"
+#include "sim/swarms/fault_injector.h"
 
 namespace quorate::scenarios {
 namespace {

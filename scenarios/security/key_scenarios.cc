@@ -10,15 +10,15 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/auth/ticket_guard.h"
-#include "core/crypto/secret.h"
+#include "core/base/crypto/secret.h"
+#include "core/coordination/registry/registrar.h"
 #include "core/hosts/calls.h"
 #include "core/hosts/key_plan.h"
 #include "core/hosts/recovery_relay.h"
-#include "core/registry/registrar.h"
-#include "core/wire/agent.pb.h"
+#include "core/protocol/wire/agent.pb.h"
 #include "scenarios/scenario.h"
-#include "sim/hosts/model_tls.h"
-#include "sim/hosts/recovering_host.h"
+#include "sim/cluster/hosts/model_tls.h"
+#include "sim/cluster/hosts/recovering_host.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -8,10 +8,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/auth/config.h"
+#include "core/security/auth/config.h"
 #include "scenarios/scenario.h"
 #include "sim/cluster.h"
-#include "sim/swarm/outsiders.h"
+#include "sim/swarms/outsiders.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -8,15 +8,15 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/auth/config.h"
-#include "core/crypto/secret.h"
+#include "core/base/crypto/secret.h"
+#include "core/security/auth/config.h"
 #include "io/isolation.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "scenarios/support/file_editor.h"
 #include "scenarios/support/http_probe.h"
 #include "sim/cluster.h"
-#include "sim/containers/containers.h"
+#include "sim/world/containers.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -7,11 +7,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/json/copy.h"
-#include "core/registry/registrar.h"
-#include "core/settings/values.h"
+#include "core/base/json/copy.h"
+#include "core/coordination/registry/registrar.h"
+#include "core/hosts/setting_values.h"
 #include "scenarios/scenario.h"
-#include "sim/hosts/model_tls.h"
+#include "sim/cluster/hosts/model_tls.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -3,7 +3,7 @@
 #ifndef QUORATE_SCENARIOS_SECURITY_SETTING_SCENARIOS_H_
 #define QUORATE_SCENARIOS_SECURITY_SETTING_SCENARIOS_H_
 
-#include "sim/hosts/joined_cluster.h"
+#include "sim/cluster/hosts/joined_cluster.h"
 
 namespace quorate::scenarios {
 

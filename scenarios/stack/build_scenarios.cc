@@ -3,9 +3,9 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/cli/compose/translate.h"
-#include "core/json/copy.h"
-#include "core/wire/followers.h"
+#include "core/base/json/copy.h"
+#include "core/definitions/compose/translate.h"
+#include "core/protocol/wire/followers.h"
 #include "scenarios/scenario.h"
 #include "scenarios/stack/built_blog.h"
 

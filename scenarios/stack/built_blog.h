@@ -9,8 +9,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "sim/stack/stack.h"
-#include "sim/stack/stack_swarm.h"
+#include "sim/cluster/stack/stack.h"
+#include "sim/swarms/stack/stack_swarm.h"
 
 namespace quorate::scenarios {
 

@@ -5,16 +5,16 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "core/client/codes.h"
-#include "core/crypto/secret.h"
-#include "core/json/copy.h"
+#include "core/base/crypto/secret.h"
+#include "core/base/json/copy.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/marathon.h"
+#include "core/protocol/client/codes.h"
 #include "scenarios/scenario.h"
-#include "sim/haproxy/https_model.h"
-#include "sim/stack/kiosk.h"
-#include "sim/stack/stack_swarm.h"
-#include "sim/volume_tasks/volume_tasks.h"
+#include "sim/cluster/network/https_model.h"
+#include "sim/cluster/stack/kiosk.h"
+#include "sim/models/volume_tasks/volume_tasks.h"
+#include "sim/swarms/stack/stack_swarm.h"
 
 namespace quorate::scenarios {
 namespace {

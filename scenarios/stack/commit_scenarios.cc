@@ -8,7 +8,7 @@
 #include "scenarios/scenario.h"
 #include "scenarios/stack/built_blog.h"
 #include "scenarios/stack/restored_marathon.h"
-#include "sim/stack/git_server.h"
+#include "sim/cluster/stack/git_server.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -5,10 +5,10 @@
 
 #include <string>
 
-#include "sim/containers/containers.h"
-#include "sim/containers/script.h"
-#include "sim/stack/kiosk.h"
-#include "sim/stack/stack_swarm.h"
+#include "sim/cluster/stack/kiosk.h"
+#include "sim/swarms/stack/stack_swarm.h"
+#include "sim/world/containers.h"
+#include "sim/world/script.h"
 
 namespace quorate::scenarios {
 

@@ -8,9 +8,9 @@
 #include "io/guarded_path.h"
 #include "io/isolation.h"
 #include "scenarios/scenario.h"
-#include "sim/containers/script.h"
-#include "sim/stack/stack.h"
-#include "sim/stack/stack_swarm.h"
+#include "sim/cluster/stack/stack.h"
+#include "sim/swarms/stack/stack_swarm.h"
+#include "sim/world/script.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -8,8 +8,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "scenarios/scenario.h"
-#include "sim/stack/kiosk.h"
-#include "sim/stack/stack_swarm.h"
+#include "sim/cluster/stack/kiosk.h"
+#include "sim/swarms/stack/stack_swarm.h"
 
 namespace quorate::scenarios {
 namespace {

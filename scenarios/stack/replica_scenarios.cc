@@ -7,13 +7,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "glog/logging.h"
 #include "scenarios/scenario.h"
-#include "sim/containers/script.h"
-#include "sim/stack/ledger.h"
-#include "sim/stack/stack_swarm.h"
-#include "sim/volume_tasks/volume_tasks.h"
+#include "sim/cluster/stack/ledger.h"
+#include "sim/models/volume_tasks/volume_tasks.h"
+#include "sim/swarms/stack/stack_swarm.h"
+#include "sim/world/script.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -9,14 +9,14 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/json/copy.h"
+#include "core/base/json/copy.h"
 #include "scenarios/scenario.h"
 #include "scenarios/stack/kiosk_site.h"
-#include "sim/containers/containers.h"
-#include "sim/containers/script.h"
-#include "sim/stack/kiosk.h"
-#include "sim/stack/stack_swarm.h"
-#include "sim/volume_tasks/volume_tasks.h"
+#include "sim/cluster/stack/kiosk.h"
+#include "sim/models/volume_tasks/volume_tasks.h"
+#include "sim/swarms/stack/stack_swarm.h"
+#include "sim/world/containers.h"
+#include "sim/world/script.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "glog/logging.h"
-#include "sim/stack/model/master_host.h"
-#include "sim/stack/stack.h"
+#include "sim/cluster/stack/stack.h"
+#include "sim/user/model/master_host.h"
 
 namespace quorate::scenarios {
 

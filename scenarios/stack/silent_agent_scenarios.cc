@@ -5,8 +5,8 @@
 #include "absl/strings/match.h"
 #include "glog/logging.h"
 #include "scenarios/scenario.h"
-#include "sim/stack/stack.h"
-#include "sim/stack/stack_swarm.h"
+#include "sim/cluster/stack/stack.h"
+#include "sim/swarms/stack/stack_swarm.h"
 
 namespace quorate::scenarios {
 namespace {

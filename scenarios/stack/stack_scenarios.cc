@@ -1,5 +1,5 @@
 #include "scenarios/scenario.h"
-#include "sim/stack/stack_swarm.h"
+#include "sim/swarms/stack/stack_swarm.h"
 
 namespace quorate::scenarios {
 namespace {

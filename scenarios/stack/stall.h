@@ -10,11 +10,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/json/copy.h"
+#include "core/base/json/copy.h"
 #include "scenarios/scenario.h"
-#include "sim/containers/containers.h"
-#include "sim/stack/stack.h"
-#include "sim/stack/stack_swarm.h"
+#include "sim/cluster/stack/stack.h"
+#include "sim/swarms/stack/stack_swarm.h"
+#include "sim/world/containers.h"
 
 namespace quorate::scenarios {
 

@@ -8,8 +8,8 @@
 #include "absl/strings/str_join.h"
 #include "scenarios/scenario.h"
 #include "scenarios/stack/kiosk_site.h"
-#include "sim/disk/process_disk.h"
-#include "sim/volume_tasks/volume_tasks.h"
+#include "sim/models/volume_tasks/volume_tasks.h"
+#include "sim/world/process_disk.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -10,7 +10,7 @@
 #include "core/marathon/marathon.h"
 #include "scenarios/scenario.h"
 #include "scenarios/stack/stall.h"
-#include "sim/stack/kiosk.h"
+#include "sim/cluster/stack/kiosk.h"
 
 namespace quorate::scenarios {
 namespace {

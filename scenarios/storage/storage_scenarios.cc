@@ -4,9 +4,9 @@
 #include "core/resources/resources.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
-#include "sim/containers/containers.h"
-#include "sim/storage/storage_cluster.h"
-#include "sim/storage/storage_swarm.h"
+#include "sim/swarms/storage/storage_cluster.h"
+#include "sim/swarms/storage/storage_swarm.h"
+#include "sim/world/containers.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/framework_host/framework_host.h"
+#include "core/framework/host/framework_host.h"
 
 namespace quorate::scenarios {
 

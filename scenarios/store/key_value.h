@@ -12,7 +12,7 @@
 #include <set>
 #include <string>
 
-#include "core/framework_host/framework.h"
+#include "core/framework/host/framework.h"
 #include "sim/checkers/store/commit_history.h"
 
 namespace quorate::scenarios {

@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "scenarios/store/key_value.h"
 #include "sim/cluster.h"
-#include "sim/frameworks/api_client.h"
-#include "sim/frameworks/framework_host_group.h"
+#include "sim/cluster/frameworks/api_client.h"
+#include "sim/cluster/frameworks/framework_host_group.h"
 
 namespace quorate::scenarios {
 

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "absl/strings/match.h"
-#include "core/framework_host/transfer.h"
-#include "core/store/backends/zookeeper_journal.h"
-#include "core/store/journal/journal.pb.h"
+#include "core/coordination/store/journal.pb.h"
+#include "core/coordination/store/zookeeper_journal.h"
+#include "core/framework/host/transfer.h"
 #include "scenarios/scenario.h"
 #include "scenarios/store/key_value_cluster.h"
 

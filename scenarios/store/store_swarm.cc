@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "scenarios/scenario.h"
 #include "scenarios/store/key_value.h"
-#include "sim/frameworks/framework_host_swarm.h"
+#include "sim/swarms/frameworks/framework_host_swarm.h"
 
 namespace quorate::scenarios {
 namespace {

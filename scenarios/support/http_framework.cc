@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/http/client.h"
-#include "core/http/recordio.h"
-#include "core/json/value.h"
-#include "core/json/writer.h"
-#include "sim/cluster/node.h"
+#include "core/base/http/client.h"
+#include "core/base/http/recordio.h"
+#include "core/base/json/value.h"
+#include "core/base/json/writer.h"
+#include "sim/cluster/nodes/node.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "sim/checkers/cluster/task_truth.h"
-#include "sim/network/network.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
 
 namespace quorate::scenarios {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/http/client.h"
-#include "sim/cluster/node.h"
+#include "core/base/http/client.h"
+#include "sim/cluster/nodes/node.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -9,8 +9,8 @@
 
 #include <string>
 
-#include "sim/network/network.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
 
 namespace quorate::scenarios {

@@ -12,7 +12,7 @@
 #include "io/random.h"
 #include "scenarios/scenario.h"
 #include "sim/log_cluster.h"
-#include "sim/network/network.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
 
 namespace quorate::scenarios {

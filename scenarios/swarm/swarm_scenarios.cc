@@ -2,8 +2,8 @@
 // docs/internals/simulator.md.
 
 #include "scenarios/scenario.h"
-#include "sim/swarm/cluster_swarm.h"
-#include "sim/swarm/log_swarm.h"
+#include "sim/swarms/cluster_swarm.h"
+#include "sim/swarms/log_swarm.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "core/api/mesos.pb.h"
-#include "sim/cluster/node.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "sim/cluster/nodes/node.h"
 
 namespace quorate::scenarios {
 

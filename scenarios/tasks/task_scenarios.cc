@@ -11,7 +11,7 @@
 #include "scenarios/support/cluster_steps.h"
 #include "scenarios/tasks/task_framework.h"
 #include "sim/cluster.h"
-#include "sim/containers/containers.h"
+#include "sim/world/containers.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -9,16 +9,16 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "core/auth/config.h"
+#include "core/base/crypto/secret.h"
+#include "core/base/json/value.h"
 #include "core/chronos/chronos.h"
-#include "core/crypto/secret.h"
-#include "core/json/value.h"
 #include "core/marathon/marathon.h"
+#include "core/security/auth/config.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/file_editor.h"
 #include "sim/cluster.h"
-#include "sim/frameworks/api_client.h"
-#include "sim/frameworks/framework_host_group.h"
+#include "sim/cluster/frameworks/api_client.h"
+#include "sim/cluster/frameworks/framework_host_group.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -32,7 +32,7 @@ JUDGED = re.compile(r"core/(log/(paxos|storage|node)|registry)/\w+\.cc$"
 MEASURED = re.compile(
     r"core/(agent/(checkpoint|command_tasks|operations|secrets|v0)|auth/tokens"
     r"|master/(operations|secrets|tokens)|discovery|dns|v0)/\w+\.cc$"
-    r"|core/executor/(recorded_task|stand_in|task_records)\.cc$")
+    r"|core/framework/executor/(recorded_task|stand_in|task_records)\.cc$")
 NOT_JUDGED = re.compile(r"_test\.cc$")
 # Planted bugs, which `./dev sim --mutations` runs, and what a check would say.
 NOT_FOR_SEEDS = re.compile(r"\b(Mutated|Planted)\(|\bplanted_|^CHECK\w*\("

@@ -148,8 +148,8 @@ class JudgeTest(unittest.TestCase):
         self.assertTrue(self.judge(0, self.EXCUSE))
 
     def test_a_measured_part_counts_without_excuses(self):
-        self.assertTrue(self.judge(0, "", "core/dns/zone.cc"))
-        self.assertFalse(self.judge(0, "", "core/web/files.cc"))
+        self.assertTrue(self.judge(0, "", "core/network/dns/zone.cc"))
+        self.assertFalse(self.judge(0, "", "core/base/web/files.cc"))
 
     def test_what_ran_has_none(self):
         self.assertTrue(self.judge(1, ""))

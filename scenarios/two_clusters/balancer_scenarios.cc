@@ -11,9 +11,9 @@
 #include "scenarios/scenario.h"
 #include "scenarios/two_clusters/original_marathon.h"
 #include "sim/cluster.h"
-#include "sim/frameworks/api_client.h"
-#include "sim/frameworks/framework_host_group.h"
-#include "sim/haproxy/haproxy_node.h"
+#include "sim/cluster/frameworks/api_client.h"
+#include "sim/cluster/frameworks/framework_host_group.h"
+#include "sim/cluster/network/haproxy_node.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -11,13 +11,13 @@
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
 #include "core/chronos/chronos.h"
-#include "core/client/framework_client.h"
-#include "core/migration/jobs/job_switch.h"
+#include "core/cli/migration/jobs/job_switch.h"
+#include "core/protocol/client/framework_client.h"
 #include "scenarios/scenario.h"
 #include "sim/checkers/chronos/run_accounting.h"
 #include "sim/cluster.h"
-#include "sim/frameworks/api_client.h"
-#include "sim/frameworks/framework_host_group.h"
+#include "sim/cluster/frameworks/api_client.h"
+#include "sim/cluster/frameworks/framework_host_group.h"
 
 namespace quorate::scenarios {
 namespace {

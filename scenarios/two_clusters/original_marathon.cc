@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
-#include "core/http/server.h"
+#include "core/base/http/server.h"
 
 namespace quorate::scenarios {
 

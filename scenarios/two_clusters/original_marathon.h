@@ -9,7 +9,7 @@
 #include <string>
 
 #include "io/network.h"
-#include "sim/cluster/node.h"
+#include "sim/cluster/nodes/node.h"
 
 namespace quorate::scenarios {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/http/client.h"
-#include "core/json/value.h"
+#include "core/base/http/client.h"
+#include "core/base/json/value.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"

@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "core/v0/messenger.h"
+#include "core/framework/v0/messenger.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
-#include "sim/frameworks/api_client.h"
+#include "sim/cluster/frameworks/api_client.h"
 
 namespace quorate::scenarios {
 namespace {

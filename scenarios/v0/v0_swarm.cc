@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
-#include "sim/swarm/node_faults.h"
+#include "sim/swarms/node_faults.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -5,8 +5,8 @@
 #define QUORATE_SIM_CLUSTER_AGENT_DISKS_H_
 
 #include "sim/cluster.h"
-#include "sim/cluster/node.h"
-#include "sim/disk/file_system.h"
+#include "sim/cluster/nodes/node.h"
+#include "sim/world/file_system.h"
 
 namespace quorate::sim {
 

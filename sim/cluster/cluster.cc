@@ -10,8 +10,8 @@
 #include "core/agent/state/model.h"
 #include "core/master/agents/agents.h"
 #include "core/master/state/cluster.h"
+#include "sim/cluster/workloads/squatter.h"
 #include "sim/log_cluster.h"
-#include "sim/workloads/squatter.h"
 
 namespace quorate::sim {
 namespace {

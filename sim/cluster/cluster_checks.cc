@@ -5,12 +5,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/state/model.h"
+#include "core/coordination/registry/registrar.h"
 #include "core/master/state/cluster.h"
 #include "core/master/state/subscriber.h"
-#include "core/registry/registrar.h"
-#include "core/wire/link.h"
+#include "core/protocol/link/link.h"
 #include "sim/checkers/cluster/container_leaks.h"
-#include "sim/network/network.h"
+#include "sim/world/network.h"
 
 namespace quorate::sim {
 namespace {

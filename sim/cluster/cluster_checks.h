@@ -24,8 +24,8 @@
 #include "sim/checkers/cluster/task_truth.h"
 #include "sim/checkers/cluster/update_delivery.h"
 #include "sim/checkers/log/steady_leader.h"
-#include "sim/cluster/node.h"
-#include "sim/workloads/framework.h"
+#include "sim/cluster/nodes/node.h"
+#include "sim/cluster/workloads/framework.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim {

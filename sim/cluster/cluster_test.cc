@@ -8,7 +8,7 @@
 
 #include "gtest/gtest.h"
 #include "io/environment.h"
-#include "sim/disk/file_system.h"
+#include "sim/world/file_system.h"
 
 namespace quorate::sim {
 namespace {

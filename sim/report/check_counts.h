@@ -13,7 +13,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim {

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
 
 namespace quorate::sim {
 namespace {

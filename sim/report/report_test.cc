@@ -13,7 +13,7 @@
 #include "sim/report/observer_list.h"
 #include "sim/report/recording.h"
 #include "sim/report/timeline_page.h"
-#include "sim/testing/talk.h"
+#include "sim/tests/support/talk.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim {

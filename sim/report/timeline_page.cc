@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_replace.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
 
 namespace quorate::sim {
 namespace {

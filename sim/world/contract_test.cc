@@ -4,14 +4,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/marathon/contract/volume_task_contract.h"
+#include "core/marathon/volumes/testing/volume_task_contract.h"
 #include "gtest/gtest.h"
 #include "io/contract/suites.h"
-#include "sim/network/network.h"
-#include "sim/volume_tasks/volume_tasks.h"
+#include "sim/models/volume_tasks/volume_tasks.h"
+#include "sim/world/coordination.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
-#include "sim/zookeeper/coordination.h"
 
 namespace quorate::sim {
 namespace {

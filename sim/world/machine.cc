@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "sim/containers/containers.h"
-#include "sim/disk/process_disk.h"
-#include "sim/network/network.h"
+#include "sim/world/containers.h"
+#include "sim/world/coordination.h"
+#include "sim/world/network.h"
 #include "sim/world/pool.h"
-#include "sim/zookeeper/coordination.h"
+#include "sim/world/process_disk.h"
 
 namespace quorate::sim {
 namespace {

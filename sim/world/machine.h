@@ -24,7 +24,7 @@
 #include <vector>
 
 #include "io/environment.h"
-#include "sim/disk/file_system.h"
+#include "sim/world/file_system.h"
 #include "sim/world/host_clock.h"
 #include "sim/world/world.h"
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "sim/network/network.h"
-#include "sim/testing/talk.h"
+#include "sim/tests/support/talk.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim {

@@ -10,12 +10,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
-#include "sim/containers/containers.h"
-#include "sim/network/network.h"
-#include "sim/testing/talk.h"
+#include "sim/tests/support/talk.h"
+#include "sim/world/containers.h"
+#include "sim/world/coordination.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
-#include "sim/zookeeper/coordination.h"
 
 namespace quorate::sim {
 namespace {

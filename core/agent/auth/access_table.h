@@ -8,9 +8,9 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "core/api/agent.pb.h"
-#include "core/auth/http_guard.h"
-#include "core/auth/ticket.h"
+#include "core/protocol/api/agent.pb.h"
+#include "core/security/auth/http_guard.h"
+#include "core/security/auth/ticket.h"
 
 namespace quorate::agent {
 

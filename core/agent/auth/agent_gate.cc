@@ -9,10 +9,10 @@
 #include "absl/strings/match.h"
 #include "core/agent/auth/ticket_guard.h"
 #include "core/agent/state/model.h"
-#include "core/api/executor.pb.h"
-#include "core/api/media.h"
-#include "core/api/nested_calls.h"
-#include "core/auth/access_token.h"
+#include "core/protocol/api/executor.pb.h"
+#include "core/protocol/api/media.h"
+#include "core/protocol/api/nested_calls.h"
+#include "core/security/auth/access_token.h"
 
 namespace quorate::agent {
 namespace {

@@ -10,10 +10,10 @@
 
 #include "absl/status/statusor.h"
 #include "core/agent/auth/intents.h"
-#include "core/auth/request_shares.h"
-#include "core/auth/security.h"
-#include "core/auth/token.h"
-#include "core/http/router.h"
+#include "core/base/http/router.h"
+#include "core/security/auth/request_shares.h"
+#include "core/security/auth/security.h"
+#include "core/security/auth/token.h"
 
 namespace quorate::agent {
 

@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/state/model.h"
-#include "core/launch_spec/exec_request.h"
+#include "core/protocol/launch_spec/exec_request.h"
 
 namespace quorate::agent {
 namespace {

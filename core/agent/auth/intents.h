@@ -7,9 +7,9 @@
 #include <string>
 
 #include "core/agent/auth/access_table.h"
-#include "core/api/agent.pb.h"
-#include "core/auth/http_guard.h"
-#include "core/auth/token.h"
+#include "core/protocol/api/agent.pb.h"
+#include "core/security/auth/http_guard.h"
+#include "core/security/auth/token.h"
 
 namespace quorate::agent {
 

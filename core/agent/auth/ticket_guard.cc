@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
-#include "core/wire/agent.pb.h"
+#include "core/protocol/wire/agent.pb.h"
 
 namespace quorate::agent {
 

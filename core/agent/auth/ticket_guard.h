@@ -1,5 +1,5 @@
 // Checks the tickets with which the leading master vouches for the agent's
-// callers; see core/auth/ticket.h.
+// callers; see core/security/auth/ticket.h.
 
 #ifndef QUORATE_CORE_AGENT_AUTH_TICKET_GUARD_H_
 #define QUORATE_CORE_AGENT_AUTH_TICKET_GUARD_H_
@@ -10,9 +10,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/auth/settings.h"
-#include "core/auth/stream_registry.h"
-#include "core/auth/ticket.h"
+#include "core/security/auth/settings.h"
+#include "core/security/auth/stream_registry.h"
+#include "core/security/auth/ticket.h"
 #include "io/environment.h"
 
 namespace quorate::wire {

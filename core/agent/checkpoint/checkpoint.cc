@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/agent/checkpoint/disk_space.h"
 #include "core/agent/checkpoint/journal.h"
-#include "core/agent/checkpoint/records.h"
+#include "core/protocol/work_dir/records.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

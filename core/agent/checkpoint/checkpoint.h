@@ -36,7 +36,7 @@
 #include "core/agent/checkpoint/checkpoint.pb.h"
 #include "core/agent/checkpoint/run_log.h"
 #include "core/agent/checkpoint/spare_files.h"
-#include "core/agent/work_dir/reservations.pb.h"
+#include "core/protocol/work_dir/reservations.pb.h"
 #include "io/disk.h"
 
 namespace quorate::agent {

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/checkpoint/records.h"
 #include "core/agent/checkpoint/run_log.h"
 #include "core/agent/checkpoint/spare_files.h"
 #include "core/base/mutation.h"
+#include "core/protocol/work_dir/records.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

@@ -13,8 +13,8 @@
 #include "core/agent/checkpoint/checkpoint.h"
 #include "core/agent/checkpoint/journal.h"
 #include "core/agent/checkpoint/older_records.h"
-#include "core/agent/checkpoint/records.h"
 #include "core/base/mutation.h"
+#include "core/protocol/work_dir/records.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

@@ -7,9 +7,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/checkpoint/outline.pb.h"
-#include "core/agent/checkpoint/records.h"
-#include "core/agent/updates/status_updates.h"
+#include "core/agent/checkpoint/status_updates.h"
 #include "core/base/mutation.h"
+#include "core/protocol/work_dir/records.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

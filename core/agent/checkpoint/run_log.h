@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/agent/checkpoint/checkpoint.pb.h"
-#include "core/api/task_state.h"
+#include "core/protocol/api/task_state.h"
 
 namespace quorate::agent {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/checkpoint/records.h"
+#include "core/protocol/work_dir/records.h"
 
 namespace quorate::agent {
 namespace {

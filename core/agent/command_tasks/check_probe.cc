@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/stdio/stdio_step.h"
+#include "core/agent/launch_steps/stdio_step.h"
 
 namespace quorate::agent {
 namespace {

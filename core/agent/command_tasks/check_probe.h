@@ -7,8 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "core/agent/containerizer/containerizer.h"
-#include "core/agent/stdio/console.h"
-#include "core/executor/checks/probe.h"
+#include "core/agent/launch_steps/console.h"
+#include "core/framework/executor/probe.h"
 #include "io/environment.h"
 
 namespace quorate::agent {

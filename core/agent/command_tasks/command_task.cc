@@ -12,11 +12,11 @@
 #include "core/agent/command_tasks/image_check.h"
 #include "core/agent/command_tasks/service_process.h"
 #include "core/agent/nested/nested_config.h"
-#include "core/api/task_validation.h"
 #include "core/base/mutation.h"
-#include "core/launch_spec/exec_request.h"
-#include "core/launch_spec/image_health.h"
-#include "core/launch_spec/service.h"
+#include "core/protocol/api/task_validation.h"
+#include "core/protocol/launch_spec/exec_request.h"
+#include "core/protocol/launch_spec/image_health.h"
+#include "core/protocol/launch_spec/service.h"
 
 namespace quorate::agent {
 namespace {

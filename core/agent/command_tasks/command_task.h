@@ -2,7 +2,7 @@
 //
 // The executor's container runs the task's command itself, and keeps its exit
 // status until Release. What else the next agent or the stand-in
-// (core/executor/stand_in.h) must know is in the task's TaskRecord.
+// (core/framework/executor/stand_in.h) must know is in the task's TaskRecord.
 
 #ifndef QUORATE_CORE_AGENT_COMMAND_TASKS_COMMAND_TASK_H_
 #define QUORATE_CORE_AGENT_COMMAND_TASKS_COMMAND_TASK_H_
@@ -15,10 +15,10 @@
 #include "absl/status/status.h"
 #include "core/agent/command_tasks/stand_in_keeper.h"
 #include "core/agent/containerizer/containerizer.h"
-#include "core/agent/options.h"
+#include "core/agent/launch_steps/console.h"
 #include "core/agent/state/model.h"
-#include "core/agent/stdio/console.h"
-#include "core/executor/recorded_task.h"
+#include "core/agent/state/options.h"
+#include "core/framework/executor/recorded_task.h"
 
 namespace quorate::agent {
 

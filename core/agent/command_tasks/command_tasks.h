@@ -9,7 +9,7 @@
 
 #include "core/agent/command_tasks/command_task.h"
 #include "core/agent/command_tasks/stand_in_keeper.h"
-#include "core/executor/task_records.h"
+#include "core/framework/executor/task_records.h"
 
 namespace quorate::agent {
 

@@ -5,8 +5,8 @@
 
 #include <memory>
 
-#include "core/api/mesos.pb.h"
-#include "core/executor/checks/probe.h"
+#include "core/framework/executor/probe.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "io/clock.h"
 
 namespace quorate::agent {

@@ -13,8 +13,8 @@
 
 #include "core/agent/containerizer/containerizer.h"
 #include "core/base/backoff.h"
-#include "core/executor/task_runner.h"
-#include "core/launch_spec/service.h"
+#include "core/framework/executor/task_runner.h"
+#include "core/protocol/launch_spec/service.h"
 
 namespace quorate::agent {
 

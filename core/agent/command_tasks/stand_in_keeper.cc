@@ -7,7 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "core/base/mutation.h"
-#include "core/executor/task_records.h"
+#include "core/framework/executor/task_records.h"
 #include "io/isolation.h"
 
 namespace quorate::agent {

@@ -1,5 +1,5 @@
-// Keeps one stand-in (core/executor/stand_in.h) running while the agent has
-// command tasks, and none otherwise.
+// Keeps one stand-in (core/framework/executor/stand_in.h) running while the
+// agent has command tasks, and none otherwise.
 
 #ifndef QUORATE_CORE_AGENT_COMMAND_TASKS_STAND_IN_KEEPER_H_
 #define QUORATE_CORE_AGENT_COMMAND_TASKS_STAND_IN_KEEPER_H_
@@ -9,7 +9,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/agent/options.h"
+#include "core/agent/state/options.h"
 #include "io/environment.h"
 #include "io/stdio.h"
 

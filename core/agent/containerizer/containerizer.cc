@@ -13,11 +13,11 @@
 #include "core/agent/containerizer/limits.h"
 #include "core/agent/containerizer/memory_shortage.h"
 #include "core/agent/containerizer/orphans.h"
-#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/containerizer/requirements.h"
+#include "core/base/metrics/metrics.h"
 #include "core/base/mutation.h"
-#include "core/launch_spec/unfit_host.h"
-#include "core/metrics/metrics.h"
+#include "core/protocol/launch_spec/unfit_host.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

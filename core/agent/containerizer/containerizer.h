@@ -25,7 +25,7 @@
 #include "core/agent/containerizer/nested_files.h"
 #include "core/agent/containerizer/step_sequence.h"
 #include "core/agent/containerizer/termination.h"
-#include "core/api/statistics.pb.h"
+#include "core/protocol/api/statistics.pb.h"
 #include "io/environment.h"
 
 namespace quorate::agent {

@@ -6,9 +6,9 @@
 #include "absl/strings/strip.h"
 #include "core/agent/containerizer/limits.h"
 #include "core/agent/containerizer/privileges.h"
-#include "core/auth/token.h"
-#include "core/launch_spec/confinement.h"
-#include "core/v0/agent_id.h"
+#include "core/framework/v0/agent_id.h"
+#include "core/protocol/launch_spec/confinement.h"
+#include "core/security/auth/token.h"
 #include "io/guarded_path.h"
 
 namespace quorate::agent {

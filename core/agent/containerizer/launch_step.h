@@ -16,7 +16,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/api/mesos.pb.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "io/containers.h"
 #include "io/isolation.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/containerizer/persistent_volumes.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
 
 namespace quorate::agent {
 namespace {

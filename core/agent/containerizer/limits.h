@@ -10,7 +10,7 @@
 #include "core/agent/containerizer/isolation_options.h"
 #include "core/agent/containerizer/launch_step.h"
 #include "core/agent/containerizer/termination.h"
-#include "core/api/statistics.pb.h"
+#include "core/protocol/api/statistics.pb.h"
 
 namespace quorate::agent {
 

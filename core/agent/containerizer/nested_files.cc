@@ -9,8 +9,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/agent/containerizer/nested_record.pb.h"
-#include "core/agent/containerizer/persistent_volumes.h"
-#include "core/api/media.h"
+#include "core/protocol/api/media.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/agent/containerizer/isolation_options.h"
-#include "core/api/mesos.pb.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "io/isolation.h"
 
 namespace quorate::agent {

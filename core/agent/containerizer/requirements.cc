@@ -7,8 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/containerizer/limits.h"
-#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/containerizer/privileges.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
 
 namespace quorate::agent {
 namespace {

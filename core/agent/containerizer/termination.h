@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "core/api/mesos.pb.h"
+#include "core/protocol/api/mesos.pb.h"
 
 namespace quorate::agent {
 

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "core/api/media.h"
-#include "core/http/recordio.h"
+#include "core/base/http/recordio.h"
+#include "core/protocol/api/media.h"
 
 namespace quorate::agent {
 

@@ -5,8 +5,8 @@
 #define QUORATE_CORE_AGENT_EXECUTORS_EXECUTOR_EVENTS_H_
 
 #include "core/agent/state/model.h"
-#include "core/api/executor.pb.h"
 #include "core/base/queue_size.h"
+#include "core/protocol/api/executor.pb.h"
 #include "io/clock.h"
 
 namespace quorate::agent {

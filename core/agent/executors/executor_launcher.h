@@ -17,9 +17,9 @@
 #include "core/agent/executors/launch_marks.h"
 #include "core/agent/executors/runner.h"
 #include "core/agent/executors/sandbox_files.h"
-#include "core/agent/options.h"
 #include "core/agent/state/model.h"
-#include "core/metrics/metrics.h"
+#include "core/agent/state/options.h"
+#include "core/base/metrics/metrics.h"
 #include "io/environment.h"
 
 namespace quorate::agent {

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "core/agent/executors/launching.h"
-#include "core/api/task_validation.h"
 #include "core/base/mutation.h"
+#include "core/protocol/api/task_validation.h"
 
 namespace quorate::agent {
 

@@ -14,9 +14,9 @@
 #include "core/agent/executors/executor_terminator.h"
 #include "core/agent/executors/launch_marks.h"
 #include "core/agent/executors/sandbox_files.h"
-#include "core/agent/options.h"
+#include "core/agent/executors/updates.h"
 #include "core/agent/state/model.h"
-#include "core/agent/updates/updates.h"
+#include "core/agent/state/options.h"
 #include "io/environment.h"
 
 namespace quorate::agent {

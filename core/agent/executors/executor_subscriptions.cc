@@ -8,9 +8,9 @@
 
 #include "core/agent/executors/executor_events.h"
 #include "core/agent/executors/launching.h"
-#include "core/agent/work_dir/ids.h"
-#include "core/api/local_message.h"
 #include "core/base/logging.h"
+#include "core/protocol/api/local_message.h"
+#include "core/protocol/work_dir/ids.h"
 
 namespace quorate::agent {
 

@@ -12,9 +12,9 @@
 #include "core/agent/executors/task_dispatcher.h"
 #include "core/agent/executors/task_reporter.h"
 #include "core/agent/state/model.h"
-#include "core/api/executor.pb.h"
-#include "core/api/media.h"
-#include "core/http/server.h"
+#include "core/base/http/server.h"
+#include "core/protocol/api/executor.pb.h"
+#include "core/protocol/api/media.h"
 #include "io/clock.h"
 
 namespace quorate::agent {

@@ -12,8 +12,8 @@
 #include "core/agent/executors/executor_events.h"
 #include "core/agent/executors/launching.h"
 #include "core/agent/executors/task_groups.h"
+#include "core/base/http/timeout.h"
 #include "core/base/logging.h"
-#include "core/http/timeout.h"
 
 namespace quorate::agent {
 

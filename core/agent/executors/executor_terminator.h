@@ -19,10 +19,10 @@
 #include "core/agent/executors/master_channel.h"
 #include "core/agent/executors/sandbox_files.h"
 #include "core/agent/executors/task_reporter.h"
-#include "core/agent/options.h"
 #include "core/agent/sandboxes/sandboxes.h"
 #include "core/agent/state/model.h"
-#include "core/metrics/metrics.h"
+#include "core/agent/state/options.h"
+#include "core/base/metrics/metrics.h"
 #include "io/clock.h"
 
 namespace quorate::agent {

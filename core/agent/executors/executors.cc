@@ -7,7 +7,7 @@
 
 #include "core/agent/executors/executor_events.h"
 #include "core/agent/state/listing.h"
-#include "core/api/task_state.h"
+#include "core/protocol/api/task_state.h"
 
 namespace quorate::agent {
 

@@ -28,13 +28,13 @@
 #include "core/agent/executors/task_admission.h"
 #include "core/agent/executors/task_dispatcher.h"
 #include "core/agent/executors/task_reporter.h"
-#include "core/agent/options.h"
 #include "core/agent/sandboxes/sandboxes.h"
 #include "core/agent/state/model.h"
-#include "core/api/executor.pb.h"
-#include "core/files/files.h"
-#include "core/metrics/metrics.h"
-#include "core/wire/agent.pb.h"
+#include "core/agent/state/options.h"
+#include "core/base/files/files.h"
+#include "core/base/metrics/metrics.h"
+#include "core/protocol/api/executor.pb.h"
+#include "core/protocol/wire/agent.pb.h"
 #include "io/environment.h"
 
 namespace quorate::agent {

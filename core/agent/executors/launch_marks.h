@@ -13,7 +13,7 @@
 #include <string>
 
 #include "core/agent/checkpoint/store.h"
-#include "core/agent/options.h"
+#include "core/agent/state/options.h"
 #include "io/environment.h"
 
 namespace quorate::agent {

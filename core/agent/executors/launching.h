@@ -9,8 +9,8 @@
 
 #include "absl/status/status.h"
 #include "core/agent/containerizer/containerizer.h"
-#include "core/agent/options.h"
 #include "core/agent/state/model.h"
+#include "core/agent/state/options.h"
 
 namespace quorate::agent {
 

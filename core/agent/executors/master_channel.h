@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/wire/agent.pb.h"
+#include "core/protocol/wire/agent.pb.h"
 
 namespace quorate::agent {
 

@@ -8,8 +8,8 @@
 
 #include "core/agent/executors/master_channel.h"
 #include "core/agent/state/model.h"
-#include "core/metrics/metrics.h"
-#include "core/wire/agent.pb.h"
+#include "core/base/metrics/metrics.h"
+#include "core/protocol/wire/agent.pb.h"
 
 namespace quorate::agent {
 

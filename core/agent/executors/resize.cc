@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/executors/launching.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
 
 namespace quorate::agent {
 

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/agent/work_dir/ids.h"
+#include "core/protocol/work_dir/ids.h"
 
 namespace quorate::agent {
 

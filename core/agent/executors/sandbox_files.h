@@ -6,7 +6,7 @@
 
 #include "core/agent/checkpoint/checkpoint.h"
 #include "core/agent/state/model.h"
-#include "core/files/files.h"
+#include "core/base/files/files.h"
 
 namespace quorate::agent {
 

@@ -9,8 +9,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/executors/launching.h"
-#include "core/agent/work_dir/ids.h"
 #include "core/base/logging.h"
+#include "core/protocol/work_dir/ids.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

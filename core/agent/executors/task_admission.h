@@ -18,10 +18,10 @@
 #include "core/agent/executors/task_dispatcher.h"
 #include "core/agent/executors/task_groups.h"
 #include "core/agent/executors/task_reporter.h"
-#include "core/agent/options.h"
 #include "core/agent/state/listing.h"
 #include "core/agent/state/model.h"
-#include "core/wire/agent.pb.h"
+#include "core/agent/state/options.h"
+#include "core/protocol/wire/agent.pb.h"
 
 namespace quorate::agent {
 

@@ -6,14 +6,14 @@
 #include <utility>
 #include <vector>
 
-#include "core/agent/checkpoint/records.h"
-#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/executors/executor_events.h"
 #include "core/agent/executors/launching.h"
 #include "core/agent/executors/resize.h"
 #include "core/agent/executors/task_groups.h"
-#include "core/api/local_message.h"
 #include "core/base/logging.h"
+#include "core/protocol/api/local_message.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
+#include "core/protocol/work_dir/records.h"
 
 namespace quorate::agent {
 

@@ -15,7 +15,7 @@
 #include "core/agent/executors/executor_terminator.h"
 #include "core/agent/executors/task_reporter.h"
 #include "core/agent/state/model.h"
-#include "core/wire/agent.pb.h"
+#include "core/protocol/wire/agent.pb.h"
 
 namespace quorate::agent {
 

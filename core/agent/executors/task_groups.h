@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/agent/state/model.h"
-#include "core/wire/agent.pb.h"
+#include "core/protocol/wire/agent.pb.h"
 
 namespace quorate::agent {
 

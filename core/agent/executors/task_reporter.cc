@@ -10,10 +10,10 @@
 #include "absl/strings/str_split.h"
 #include "core/agent/executors/executor_events.h"
 #include "core/agent/executors/resize.h"
-#include "core/api/local_message.h"
-#include "core/api/task_state.h"
 #include "core/base/logging.h"
-#include "core/launch_spec/unfit_host.h"
+#include "core/protocol/api/local_message.h"
+#include "core/protocol/api/task_state.h"
+#include "core/protocol/launch_spec/unfit_host.h"
 
 namespace quorate::agent {
 

@@ -15,10 +15,10 @@
 #include "core/agent/checkpoint/store.h"
 #include "core/agent/containerizer/containerizer.h"
 #include "core/agent/executors/master_channel.h"
-#include "core/agent/options.h"
+#include "core/agent/executors/updates.h"
 #include "core/agent/state/model.h"
-#include "core/agent/updates/updates.h"
-#include "core/metrics/metrics.h"
+#include "core/agent/state/options.h"
+#include "core/base/metrics/metrics.h"
 #include "io/environment.h"
 
 namespace quorate::agent {

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "core/api/mesos.pb.h"
-#include "core/volume_protocol/inquiry/channel.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "core/protocol/volumes/inquiry_channel.h"
 
 namespace quorate::agent {
 

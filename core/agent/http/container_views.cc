@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/api/json.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
+#include "core/protocol/api/json.h"
 
 namespace quorate::agent {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "core/agent/containerizer/containerizer.h"
 #include "core/agent/state/model.h"
-#include "core/api/agent.pb.h"
-#include "core/auth/view_filter.h"
+#include "core/protocol/api/agent.pb.h"
+#include "core/security/auth/view_filter.h"
 
 namespace quorate::agent {
 

@@ -9,12 +9,12 @@
 #include "absl/strings/strip.h"
 #include "core/agent/http/container_views.h"
 #include "core/agent/http/help.h"
-#include "core/api/json.h"
+#include "core/base/build/git_sha.h"
+#include "core/base/json/writer.h"
 #include "core/base/version.h"
-#include "core/build/git_sha.h"
-#include "core/json/writer.h"
-#include "core/monitoring/exposition.h"
-#include "core/wire/leader_header.h"
+#include "core/protocol/api/json.h"
+#include "core/protocol/monitoring/exposition.h"
+#include "core/protocol/wire/leader_header.h"
 
 namespace quorate::agent {
 namespace {

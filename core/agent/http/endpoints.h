@@ -7,16 +7,16 @@
 #include <string>
 
 #include "core/agent/containerizer/containerizer.h"
+#include "core/agent/http/meter.h"
 #include "core/agent/http/usage_history.h"
 #include "core/agent/http/usage_metrics.h"
 #include "core/agent/http/views.h"
 #include "core/agent/nested/nested_api.h"
-#include "core/agent/usage/meter.h"
-#include "core/api/media.h"
-#include "core/files/files.h"
-#include "core/http/router.h"
-#include "core/metrics/metrics.h"
-#include "core/monitoring/monitoring.h"
+#include "core/base/files/files.h"
+#include "core/base/http/router.h"
+#include "core/base/metrics/metrics.h"
+#include "core/protocol/api/media.h"
+#include "core/protocol/monitoring/monitoring.h"
 
 namespace quorate::agent {
 

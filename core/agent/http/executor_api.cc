@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/media.h"
+#include "core/protocol/api/media.h"
 
 namespace quorate::agent {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "core/agent/executors/executors.h"
-#include "core/http/server.h"
+#include "core/base/http/server.h"
 
 namespace quorate::agent {
 

@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "core/monitoring/monitoring.h"
+#include "core/protocol/monitoring/monitoring.h"
 
 namespace quorate::agent {
 

@@ -3,7 +3,7 @@
 #ifndef QUORATE_CORE_AGENT_HTTP_METRICS_H_
 #define QUORATE_CORE_AGENT_HTTP_METRICS_H_
 
-#include "core/metrics/metrics.h"
+#include "core/base/metrics/metrics.h"
 
 namespace quorate::agent {
 

@@ -1,6 +1,6 @@
 #include "core/agent/http/usage_history.h"
 
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
 
 namespace quorate::agent {
 

@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "core/agent/containerizer/containerizer.h"
+#include "core/agent/http/meter.h"
 #include "core/agent/state/model.h"
-#include "core/agent/usage/meter.h"
-#include "core/auth/view_filter.h"
+#include "core/security/auth/view_filter.h"
 #include "io/clock.h"
 
 namespace quorate::agent {

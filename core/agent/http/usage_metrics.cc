@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/agent/http/container_views.h"
-#include "core/monitoring/exposition.h"
+#include "core/protocol/monitoring/exposition.h"
 
 namespace quorate::agent {
 namespace {

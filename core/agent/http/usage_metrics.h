@@ -11,7 +11,7 @@
 
 #include "core/agent/containerizer/containerizer.h"
 #include "core/agent/state/model.h"
-#include "core/auth/view_filter.h"
+#include "core/security/auth/view_filter.h"
 
 namespace quorate::agent {
 

@@ -4,11 +4,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/json.h"
+#include "core/base/build/git_sha.h"
+#include "core/base/build/release.h"
+#include "core/base/json/writer.h"
 #include "core/base/version.h"
-#include "core/build/git_sha.h"
-#include "core/build/release.h"
-#include "core/json/writer.h"
+#include "core/protocol/api/json.h"
 #include "core/resources/attributes.h"
 #include "core/resources/operations.h"
 #include "core/resources/resource_codec.h"

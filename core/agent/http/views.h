@@ -10,13 +10,13 @@
 #include <string>
 #include <vector>
 
-#include "core/agent/options.h"
 #include "core/agent/state/model.h"
-#include "core/api/agent.pb.h"
-#include "core/api/mesos.pb.h"
-#include "core/auth/view_filter.h"
-#include "core/metrics/metrics.h"
+#include "core/agent/state/options.h"
+#include "core/base/metrics/metrics.h"
+#include "core/protocol/api/agent.pb.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "core/resources/resources.h"
+#include "core/security/auth/view_filter.h"
 #include "io/clock.h"
 #include "io/network.h"
 

@@ -4,8 +4,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/json/value.h"
-#include "core/json/writer.h"
+#include "core/base/json/value.h"
+#include "core/base/json/writer.h"
 
 namespace quorate::agent {
 namespace {

@@ -9,9 +9,9 @@
 #include "core/agent/images/credentials.h"
 #include "core/agent/images/manifest.h"
 #include "core/agent/images/pull_messages.h"
-#include "core/crypto/secret.h"
-#include "core/json/value.h"
-#include "core/wire/built_images.h"
+#include "core/base/crypto/secret.h"
+#include "core/base/json/value.h"
+#include "core/protocol/wire/built_images.h"
 
 namespace quorate::agent {
 namespace {

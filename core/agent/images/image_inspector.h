@@ -12,7 +12,7 @@
 
 #include "core/agent/images/image_store.h"
 #include "core/base/outside_call.h"
-#include "core/volume_protocol/inquiry/inquiry.pb.h"
+#include "core/protocol/volumes/inquiry.pb.h"
 #include "io/clock.h"
 #include "io/images.h"
 

@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/agent/images/manifest.h"
 #include "core/agent/images/pull_messages.h"
+#include "core/base/http/timeout.h"
 #include "core/flags/values.h"
-#include "core/http/timeout.h"
 
 namespace quorate::agent {
 

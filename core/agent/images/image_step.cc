@@ -12,11 +12,11 @@
 #include "core/agent/images/credentials.h"
 #include "core/agent/images/kept_roots.h"
 #include "core/agent/launch_steps/launches.h"
-#include "core/client/tasks.h"
-#include "core/launch_spec/annotate.h"
-#include "core/launch_spec/docker_parameters.h"
-#include "core/metrics/metrics.h"
-#include "core/wire/built_images.h"
+#include "core/base/metrics/metrics.h"
+#include "core/protocol/client/tasks.h"
+#include "core/protocol/launch_spec/annotate.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
+#include "core/protocol/wire/built_images.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

@@ -10,7 +10,7 @@
 #include "core/agent/images/credentials.h"
 #include "core/agent/images/pull_messages.h"
 #include "core/base/logging.h"
-#include "core/launch_spec/annotate.h"
+#include "core/protocol/launch_spec/annotate.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

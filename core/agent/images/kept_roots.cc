@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/agent/launch_steps/disk_queue.h"
-#include "core/crypto/secret.h"
-#include "core/launch_spec/service.pb.h"
+#include "core/base/crypto/secret.h"
+#include "core/protocol/launch_spec/service.pb.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/images/reference.h"
-#include "core/json/value.h"
-#include "core/launch_spec/annotate.h"
+#include "core/base/json/value.h"
+#include "core/protocol/launch_spec/annotate.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

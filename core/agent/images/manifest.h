@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/agent/images/image.pb.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "io/disk.h"
 
 namespace quorate::agent {

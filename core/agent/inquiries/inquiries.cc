@@ -4,16 +4,16 @@
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/images/image_inspector.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/nested/nested_config.h"
 #include "core/agent/operations/volume_users.h"
 #include "core/agent/overlay/overlay_member.h"
 #include "core/agent/volumes/written_files.h"
-#include "core/launch_spec/docker_parameters.h"
-#include "core/volume_protocol/inquiry/channel.h"
-#include "core/volume_protocol/name.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
+#include "core/protocol/volumes/inquiry_channel.h"
+#include "core/protocol/volumes/name.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
 
 namespace quorate::agent {
 namespace {

@@ -1,4 +1,4 @@
-// Answers the questions of core/volume_protocol/inquiry.
+// Answers the questions of core/protocol/volumes.
 
 #ifndef QUORATE_CORE_AGENT_INQUIRIES_INQUIRIES_H_
 #define QUORATE_CORE_AGENT_INQUIRIES_INQUIRIES_H_
@@ -15,7 +15,7 @@
 #include "core/agent/launch_steps/disk_queue.h"
 #include "core/agent/operations/operations.h"
 #include "core/agent/state/model.h"
-#include "core/volume_protocol/inquiry/inquiry.pb.h"
+#include "core/protocol/volumes/inquiry.pb.h"
 
 namespace quorate::agent {
 

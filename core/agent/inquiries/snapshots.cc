@@ -8,9 +8,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/command_tasks/command_task.h"
-#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/operations/volume_users.h"
-#include "core/volume_protocol/inquiry/channel.h"
+#include "core/protocol/volumes/inquiry_channel.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

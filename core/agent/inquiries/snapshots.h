@@ -15,10 +15,10 @@
 #include <vector>
 
 #include "core/agent/launch_steps/disk_queue.h"
-#include "core/agent/named_volumes/copy_table.h"
 #include "core/agent/operations/operations.h"
 #include "core/agent/state/model.h"
-#include "core/volume_protocol/inquiry/inquiry.pb.h"
+#include "core/agent/volumes/copy_table.h"
+#include "core/protocol/volumes/inquiry.pb.h"
 
 namespace quorate::agent {
 

@@ -10,8 +10,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/agent/containerizer/launch_step.h"
-#include "core/launch_spec/docker_parameters.h"
-#include "core/launch_spec/values.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
+#include "core/protocol/launch_spec/values.h"
 #include "io/disk.h"
 #include "io/sandbox_path.h"
 

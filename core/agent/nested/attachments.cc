@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/launch_steps/stdio_step.h"
 #include "core/agent/nested/nested_config.h"
-#include "core/agent/stdio/stdio_step.h"
 
 namespace quorate::agent {
 

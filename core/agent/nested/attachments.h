@@ -11,10 +11,10 @@
 #include <string>
 
 #include "core/agent/containerizer/containerizer.h"
+#include "core/agent/launch_steps/console.h"
 #include "core/agent/nested/input_attachment.h"
 #include "core/agent/nested/log_follower.h"
 #include "core/agent/nested/session.h"
-#include "core/agent/stdio/console.h"
 
 namespace quorate::agent {
 

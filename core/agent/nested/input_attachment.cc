@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/agent/stdio/stdio_step.h"
+#include "core/agent/launch_steps/stdio_step.h"
 
 namespace quorate::agent {
 

@@ -14,11 +14,11 @@
 #include <optional>
 #include <variant>
 
-#include "core/agent/stdio/console.h"
-#include "core/api/agent.pb.h"
-#include "core/api/media.h"
-#include "core/http/recordio.h"
-#include "core/http/server.h"
+#include "core/agent/launch_steps/console.h"
+#include "core/base/http/recordio.h"
+#include "core/base/http/server.h"
+#include "core/protocol/api/agent.pb.h"
+#include "core/protocol/api/media.h"
 
 namespace quorate::agent {
 

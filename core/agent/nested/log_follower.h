@@ -13,7 +13,7 @@
 #include <string>
 
 #include "core/agent/nested/output_stream.h"
-#include "core/files/files.h"
+#include "core/base/files/files.h"
 
 namespace quorate::agent {
 

@@ -9,7 +9,7 @@
 #include "core/agent/containerizer/containerizer.h"
 #include "core/agent/nested/attachments.h"
 #include "core/agent/nested/nested_config.h"
-#include "core/api/nested_calls.h"
+#include "core/protocol/api/nested_calls.h"
 
 namespace quorate::agent {
 namespace {

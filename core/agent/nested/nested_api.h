@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "core/agent/stdio/console.h"
-#include "core/api/agent.pb.h"
-#include "core/api/media.h"
-#include "core/http/server.h"
+#include "core/agent/launch_steps/console.h"
+#include "core/base/http/server.h"
+#include "core/protocol/api/agent.pb.h"
+#include "core/protocol/api/media.h"
 #include "io/environment.h"
 
 namespace quorate::files {

@@ -5,11 +5,11 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "core/agent/containerizer/persistent_volumes.h"
-#include "core/api/task_validation.h"
-#include "core/auth/token.h"
-#include "core/launch_spec/exec_request.h"
-#include "core/v0/agent_id.h"
+#include "core/framework/v0/agent_id.h"
+#include "core/protocol/api/task_validation.h"
+#include "core/protocol/launch_spec/exec_request.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
+#include "core/security/auth/token.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

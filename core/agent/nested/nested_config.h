@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "core/agent/containerizer/launch_step.h"
 #include "core/agent/state/model.h"
-#include "core/api/agent.pb.h"
+#include "core/protocol/api/agent.pb.h"
 
 namespace quorate::agent {
 

@@ -5,8 +5,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
-#include "core/api/agent.pb.h"
-#include "core/http/recordio.h"
+#include "core/base/http/recordio.h"
+#include "core/protocol/api/agent.pb.h"
 
 namespace quorate::agent {
 

@@ -8,8 +8,8 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
-#include "core/api/media.h"
-#include "core/http/server.h"
+#include "core/base/http/server.h"
+#include "core/protocol/api/media.h"
 #include "io/clock.h"
 #include "io/stdio.h"
 

@@ -9,8 +9,8 @@
 #include <map>
 #include <memory>
 
+#include "core/agent/launch_steps/console.h"
 #include "core/agent/nested/output_stream.h"
-#include "core/agent/stdio/console.h"
 
 namespace quorate::agent {
 

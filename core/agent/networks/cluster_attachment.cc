@@ -4,9 +4,9 @@
 #include "absl/strings/str_split.h"
 #include "core/agent/networks/cni.h"
 #include "core/agent/networks/default_dns.h"
-#include "core/json/value.h"
-#include "core/launch_spec/docker_parameters.h"
-#include "core/overlay/names.h"
+#include "core/base/json/value.h"
+#include "core/network/addresses/names.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
 
 namespace quorate::agent {
 namespace {

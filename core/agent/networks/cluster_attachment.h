@@ -11,7 +11,7 @@
 #include "core/agent/networks/name_files.h"
 #include "core/agent/networks/network.pb.h"
 #include "core/agent/networks/network_plan.h"
-#include "core/overlay/host_plan.h"
+#include "core/network/overlay/host_plan.h"
 
 namespace quorate::agent {
 

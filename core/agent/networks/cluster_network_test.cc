@@ -3,9 +3,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/networks/name_files.h"
-#include "core/overlay/host_plan.h"
-#include "core/overlay/leases.h"
-#include "core/overlay/names.h"
+#include "core/network/addresses/names.h"
+#include "core/network/overlay/host_plan.h"
+#include "core/network/overlay/leases.h"
 
 namespace quorate::overlay {
 namespace {

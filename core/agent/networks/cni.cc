@@ -10,9 +10,9 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/agent/networks/network_plan.h"
-#include "core/json/copy.h"
-#include "core/launch_spec/annotate.h"
-#include "core/overlay/addresses.h"
+#include "core/base/json/copy.h"
+#include "core/network/addresses/addresses.h"
+#include "core/protocol/launch_spec/annotate.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

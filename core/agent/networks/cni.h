@@ -10,7 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "core/agent/launch_steps/options.h"
 #include "core/agent/networks/network.pb.h"
-#include "core/api/mesos.pb.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "io/disk.h"
 
 namespace quorate::agent {

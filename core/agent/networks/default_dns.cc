@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/networks/network_plan.h"
-#include "core/json/value.h"
-#include "core/launch_spec/values.h"
+#include "core/base/json/value.h"
+#include "core/protocol/launch_spec/values.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

@@ -6,10 +6,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "core/json/value.h"
-#include "core/launch_spec/values.h"
-#include "core/overlay/names.h"
-#include "core/overlay/resolver/resolv_conf.h"
+#include "core/base/json/value.h"
+#include "core/network/addresses/names.h"
+#include "core/network/overlay/resolver/resolv_conf.h"
+#include "core/protocol/launch_spec/values.h"
 
 namespace quorate::agent {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "absl/strings/string_view.h"
 #include "core/agent/launch_steps/options.h"
-#include "core/launch_spec/docker_parameters.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
 
 namespace quorate::agent {
 

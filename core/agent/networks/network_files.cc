@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/agent/launch_steps/disk_queue.h"
 #include "core/agent/networks/cni.h"
-#include "core/launch_spec/annotate.h"
+#include "core/protocol/launch_spec/annotate.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

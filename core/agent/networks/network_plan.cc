@@ -9,7 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/agent/launch_steps/launches.h"
-#include "core/overlay/names.h"
+#include "core/network/addresses/names.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

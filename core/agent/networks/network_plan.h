@@ -8,9 +8,9 @@
 
 #include "absl/status/statusor.h"
 #include "core/agent/containerizer/launch_step.h"
-#include "core/api/mesos.pb.h"
-#include "core/launch_spec/docker_parameters.h"
-#include "core/overlay/restricted_ports.h"
+#include "core/network/addresses/restricted_ports.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
 
 namespace quorate::agent {
 

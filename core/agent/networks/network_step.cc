@@ -14,10 +14,10 @@
 #include "core/agent/networks/cni.h"
 #include "core/agent/networks/default_dns.h"
 #include "core/agent/overlay/overlay_member.h"
-#include "core/json/value.h"
-#include "core/launch_spec/annotate.h"
-#include "core/launch_spec/docker_parameters.h"
-#include "core/overlay/names.h"
+#include "core/base/json/value.h"
+#include "core/network/addresses/names.h"
+#include "core/protocol/launch_spec/annotate.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
 
 namespace quorate::agent {
 namespace {

@@ -20,7 +20,7 @@
 #include "core/agent/networks/network_files.h"
 #include "core/agent/networks/network_plan.h"
 #include "core/agent/networks/plugin_runner.h"
-#include "core/launch_spec/docker_parameters.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
 #include "io/container_networks.h"
 #include "io/environment.h"
 #include "io/host_network.h"

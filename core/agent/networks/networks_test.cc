@@ -7,7 +7,7 @@
 #include "core/agent/networks/default_dns.h"
 #include "core/agent/networks/name_files.h"
 #include "core/agent/networks/network_plan.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 
 namespace quorate::agent {
 namespace {

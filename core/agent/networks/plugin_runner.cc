@@ -7,9 +7,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/networks/cni.h"
-#include "core/http/timeout.h"
-#include "core/json/value.h"
-#include "core/launch_spec/annotate.h"
+#include "core/base/http/timeout.h"
+#include "core/base/json/value.h"
+#include "core/protocol/launch_spec/annotate.h"
 
 namespace quorate::agent {
 

@@ -1,8 +1,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "core/overlay/host_plan.h"
-#include "core/overlay/reachability.h"
+#include "core/network/overlay/host_plan.h"
+#include "core/network/overlay/reachability.h"
 
 namespace quorate::overlay {
 namespace {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/agent/launch_steps/launches.h"
-#include "core/launch_spec/values.h"
+#include "core/protocol/launch_spec/values.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

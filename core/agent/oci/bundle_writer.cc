@@ -8,7 +8,6 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/agent/docker/env_file.h"
 #include "core/agent/images/image_step.h"
 #include "core/agent/launch_steps/disk_queue.h"
 #include "core/agent/launch_steps/launches.h"
@@ -16,10 +15,11 @@
 #include "core/agent/oci/image_volumes.h"
 #include "core/agent/oci/seccomp.h"
 #include "core/agent/volumes/volume_plan.h"
-#include "core/launch_spec/annotate.h"
-#include "core/launch_spec/docker_parameters.h"
-#include "core/launch_spec/values.h"
-#include "core/volume_protocol/name.h"
+#include "core/protocol/launch_spec/annotate.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
+#include "core/protocol/launch_spec/env_file.h"
+#include "core/protocol/launch_spec/values.h"
+#include "core/protocol/volumes/name.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
 

@@ -13,7 +13,7 @@
 #include "core/agent/images/image.pb.h"
 #include "core/agent/launch_steps/options.h"
 #include "core/agent/oci/oci_spec.h"
-#include "core/launch_spec/docker_parameters.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
 #include "io/container_runtime.h"
 #include "io/sandbox_path.h"
 

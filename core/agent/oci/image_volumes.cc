@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/agent/launch_steps/launches.h"
-#include "core/launch_spec/docker_parameters.h"
-#include "core/launch_spec/scratch_paths.h"
-#include "core/launch_spec/values.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
+#include "core/protocol/launch_spec/scratch_paths.h"
+#include "core/protocol/launch_spec/values.h"
 
 namespace quorate::agent {
 namespace {

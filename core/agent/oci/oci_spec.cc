@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/json/copy.h"
+#include "core/base/json/copy.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

@@ -13,7 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/launch_spec/docker_parameters.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
 #include "io/container_runtime.h"
 #include "io/isolation.h"
 

@@ -12,10 +12,10 @@
 #include "core/agent/oci/container_plan.h"
 #include "core/agent/oci/runtime_call.pb.h"
 #include "core/agent/volumes/volume_plan.h"
-#include "core/http/timeout.h"
-#include "core/launch_spec/annotate.h"
-#include "core/launch_spec/docker_parameters.h"
-#include "core/launch_spec/exec_request.h"
+#include "core/base/http/timeout.h"
+#include "core/protocol/launch_spec/annotate.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
+#include "core/protocol/launch_spec/exec_request.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

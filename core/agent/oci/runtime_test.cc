@@ -7,7 +7,7 @@
 #include "core/agent/oci/container_plan.h"
 #include "core/agent/oci/seccomp.h"
 #include "core/agent/oci/users.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 
 namespace quorate::agent {
 namespace {

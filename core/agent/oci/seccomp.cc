@@ -10,9 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/json/copy.h"
-#include "core/json/value.h"
-#include "core/launch_spec/docker_parameters.h"
+#include "core/base/json/copy.h"
+#include "core/base/json/value.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

@@ -8,9 +8,9 @@
 #include <functional>
 #include <string>
 
-#include "core/api/mesos.pb.h"
 #include "core/base/backoff.h"
-#include "core/wire/agent.pb.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "core/protocol/wire/agent.pb.h"
 #include "io/clock.h"
 
 namespace quorate::agent {

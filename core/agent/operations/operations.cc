@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/checkpoint/records.h"
-#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/operations/volume_users.h"
 #include "core/base/mutation.h"
-#include "core/launch_spec/annotate.h"
+#include "core/protocol/launch_spec/annotate.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
+#include "core/protocol/work_dir/records.h"
 #include "core/resources/operations.h"
 #include "io/status_macros.h"
 

@@ -1,5 +1,5 @@
 // The agent's reservations and persistent volumes, and the operations that
-// change them (core/wire/agent.proto).
+// change them (core/protocol/wire/agent.proto).
 //
 // Operations run one at a time, and a crash at any point loses no data:
 //   1. The directories of new volumes are created.
@@ -23,8 +23,8 @@
 #include "core/agent/operations/operation_statuses.h"
 #include "core/agent/operations/volume_storage.h"
 #include "core/agent/state/model.h"
+#include "core/protocol/wire/agent.pb.h"
 #include "core/resources/resources.h"
-#include "core/wire/agent.pb.h"
 #include "io/environment.h"
 
 namespace quorate::agent {

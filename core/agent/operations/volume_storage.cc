@@ -7,8 +7,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/agent/containerizer/persistent_volumes.h"
-#include "core/launch_spec/annotate.h"
+#include "core/protocol/launch_spec/annotate.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

@@ -11,7 +11,7 @@
 
 #include "absl/status/status.h"
 #include "core/agent/launch_steps/disk_queue.h"
-#include "core/api/mesos.pb.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "core/resources/resources.h"
 #include "io/environment.h"
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/containerizer/persistent_volumes.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
 
 namespace quorate::agent {
 namespace {

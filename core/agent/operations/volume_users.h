@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "core/agent/state/model.h"
-#include "core/api/mesos.pb.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "core/resources/resources.h"
 
 namespace quorate::agent {

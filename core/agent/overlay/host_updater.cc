@@ -3,7 +3,7 @@
 #include <glog/logging.h>
 
 #include "absl/strings/ascii.h"
-#include "core/http/timeout.h"
+#include "core/base/http/timeout.h"
 
 namespace quorate::agent {
 

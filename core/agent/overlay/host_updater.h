@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/overlay/host_plan.h"
+#include "core/network/overlay/host_plan.h"
 #include "io/clock.h"
 #include "io/host_network.h"
 

@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/crc32c.h"
-#include "core/launch_spec/unfit_host.h"
+#include "core/protocol/launch_spec/unfit_host.h"
 
 namespace quorate::agent {
 

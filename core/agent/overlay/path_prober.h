@@ -7,8 +7,8 @@
 #include <map>
 #include <string>
 
-#include "core/overlay/host_config.h"
-#include "core/overlay/table.h"
+#include "core/network/overlay/host_config.h"
+#include "core/network/overlay/table.h"
 #include "io/host_network.h"
 
 namespace quorate::agent {

@@ -12,7 +12,7 @@
 
 #include "core/agent/overlay/host_updater.h"
 #include "core/agent/overlay/path_prober.h"
-#include "core/overlay/reachability.h"
+#include "core/network/overlay/reachability.h"
 
 namespace quorate::agent {
 

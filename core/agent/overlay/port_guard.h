@@ -16,8 +16,8 @@
 #include <string>
 #include <utility>
 
-#include "core/overlay/overlay.pb.h"
-#include "core/overlay/restricted_ports.h"
+#include "core/network/addresses/restricted_ports.h"
+#include "core/network/overlay/overlay.pb.h"
 #include "io/clock.h"
 #include "io/host_network.h"
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "core/wire/frame.h"
+#include "core/protocol/link/frame.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

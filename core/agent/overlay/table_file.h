@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "core/agent/launch_steps/disk_queue.h"
-#include "core/overlay/host_plan.h"
+#include "core/network/overlay/host_plan.h"
 
 namespace quorate::agent {
 

@@ -15,9 +15,9 @@
 
 #include "absl/status/status.h"
 #include "core/agent/checkpoint/store.h"
-#include "core/agent/options.h"
 #include "core/agent/sandboxes/sandbox_queue.h"
-#include "core/metrics/metrics.h"
+#include "core/agent/state/options.h"
+#include "core/base/metrics/metrics.h"
 #include "io/environment.h"
 
 namespace quorate::agent {

@@ -13,9 +13,9 @@
 #include <functional>
 
 #include "core/agent/state/model.h"
-#include "core/api/mesos.pb.h"
-#include "core/wire/agent.pb.h"
-#include "core/wire/link.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "core/protocol/link/link.h"
+#include "core/protocol/wire/agent.pb.h"
 
 namespace quorate::agent {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/api/task_state.h"
+#include "core/protocol/api/task_state.h"
 
 namespace quorate::agent {
 

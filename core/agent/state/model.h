@@ -16,11 +16,11 @@
 
 #include "absl/strings/string_view.h"
 #include "core/agent/checkpoint/checkpoint.h"
-#include "core/api/media.h"
-#include "core/api/mesos.pb.h"
-#include "core/http/server.h"
+#include "core/base/http/server.h"
+#include "core/protocol/api/media.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "core/protocol/wire/agent.pb.h"
 #include "core/resources/resources.h"
-#include "core/wire/agent.pb.h"
 #include "io/clock.h"
 
 namespace quorate::agent {

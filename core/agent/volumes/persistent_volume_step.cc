@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/volumes/volume_plan.h"
-#include "core/launch_spec/annotate.h"
+#include "core/protocol/launch_spec/annotate.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
 

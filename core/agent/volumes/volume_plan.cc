@@ -6,12 +6,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/launch_steps/launches.h"
-#include "core/launch_spec/annotate.h"
-#include "core/launch_spec/docker_parameters.h"
-#include "core/launch_spec/values.h"
-#include "core/volume_protocol/mount.h"
+#include "core/protocol/launch_spec/annotate.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
+#include "core/protocol/launch_spec/values.h"
+#include "core/protocol/volumes/mount.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/agent/containerizer/launch_step.h"
-#include "core/volume_protocol/files/file_options.h"
+#include "core/protocol/volumes/file_options.h"
 #include "io/sandbox_path.h"
 
 namespace quorate::agent {

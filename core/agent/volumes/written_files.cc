@@ -10,8 +10,8 @@
 #include "absl/strings/strip.h"
 #include "core/agent/containerizer/launch_step.h"
 #include "core/agent/launch_steps/disk_queue.h"
-#include "core/launch_spec/service.pb.h"
-#include "core/volume_protocol/files/archive.h"
+#include "core/protocol/launch_spec/service.pb.h"
+#include "core/protocol/volumes/archive.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {

@@ -17,7 +17,7 @@
 #include "core/chronos/engine/outbox.h"
 #include "core/chronos/engine/run_ledger.h"
 #include "core/chronos/engine/task_tracker.h"
-#include "core/chronos/options.h"
+#include "core/chronos/job/options.h"
 
 namespace quorate::chronos {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/chronos/job/job_reader.h"
-#include "core/problems/remedies.h"
+#include "core/protocol/problems/remedies.h"
 #include "io/status_macros.h"
 
 namespace quorate::chronos {

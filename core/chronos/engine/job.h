@@ -10,7 +10,7 @@
 #include "core/chronos/engine/state.pb.h"
 #include "core/chronos/job/constraints.h"
 #include "core/chronos/job/job.pb.h"
-#include "core/chronos/schedule/schedule.h"
+#include "core/protocol/schedules/schedule.h"
 
 namespace quorate::chronos {
 

@@ -21,7 +21,7 @@
 #include "absl/status/status.h"
 #include "core/chronos/engine/agenda.h"
 #include "core/chronos/engine/job.h"
-#include "core/store/store.h"
+#include "core/coordination/store/store.h"
 
 namespace quorate::chronos {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/history/event.h"
+#include "core/framework/history/event.h"
 
 namespace quorate::chronos {
 

@@ -10,7 +10,7 @@
 #include "core/chronos/engine/job_table.h"
 #include "core/chronos/engine/outbox.h"
 #include "core/chronos/engine/parent_set.h"
-#include "core/chronos/options.h"
+#include "core/chronos/job/options.h"
 
 namespace quorate::chronos {
 

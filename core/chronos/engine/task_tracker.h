@@ -11,7 +11,7 @@
 #include "core/chronos/engine/job_table.h"
 #include "core/chronos/engine/outbox.h"
 #include "core/chronos/engine/run_ledger.h"
-#include "core/chronos/options.h"
+#include "core/chronos/job/options.h"
 
 namespace quorate::chronos {
 

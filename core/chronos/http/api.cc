@@ -19,6 +19,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/base/json/writer.h"
 #include "core/base/logging.h"
 #include "core/chronos/http/authorization.h"
 #include "core/chronos/http/shares.h"
@@ -26,10 +27,9 @@
 #include "core/chronos/job/job_lint.h"
 #include "core/chronos/job/job_reader.h"
 #include "core/chronos/job/json_field.h"
-#include "core/client/codes.h"
-#include "core/framework_host/request_audit.h"
-#include "core/json/writer.h"
-#include "core/wire/project_jobs/names.h"
+#include "core/framework/host/request_audit.h"
+#include "core/protocol/client/codes.h"
+#include "core/protocol/wire/names.h"
 #include "io/status_macros.h"
 
 namespace quorate::chronos {

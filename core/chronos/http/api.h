@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/base/http/message.h"
 #include "core/chronos/engine/engine.h"
-#include "core/chronos/options.h"
-#include "core/http/message.h"
-#include "core/rights/caller.h"
+#include "core/chronos/job/options.h"
+#include "core/security/rights/caller.h"
 
 namespace quorate::chronos {
 

@@ -8,7 +8,7 @@
 #include "core/chronos/http/notifier.h"
 #include "core/chronos/http/shares.h"
 #include "core/chronos/testing/test_engine.h"
-#include "core/rights/rules.h"
+#include "core/security/rights/rules.h"
 
 namespace quorate::chronos {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "core/rights/bounds.h"
-#include "core/volume_protocol/name.h"
+#include "core/protocol/volumes/name.h"
+#include "core/security/rights/bounds.h"
 #include "io/status_macros.h"
 
 namespace quorate::chronos {

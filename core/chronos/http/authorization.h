@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "core/chronos/engine/job_table.h"
-#include "core/rights/caller.h"
+#include "core/security/rights/caller.h"
 
 namespace quorate::chronos {
 

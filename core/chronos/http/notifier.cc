@@ -7,7 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/http/url.h"
+#include "core/base/http/url.h"
 
 namespace quorate::chronos {
 namespace {

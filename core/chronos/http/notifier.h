@@ -12,8 +12,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/base/backoff.h"
-#include "core/chronos/options.h"
-#include "core/http/client.h"
+#include "core/base/http/client.h"
+#include "core/chronos/job/options.h"
 #include "io/clock.h"
 #include "io/network.h"
 

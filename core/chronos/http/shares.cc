@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/chronos/engine/job_editor.h"
-#include "core/rights/rules.h"
+#include "core/security/rights/rules.h"
 #include "io/status_macros.h"
 
 namespace quorate::chronos {

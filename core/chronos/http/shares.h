@@ -1,5 +1,5 @@
 // Whether a job fits its team's shares of what Chronos holds for all teams
-// (core/budget/shares.h).
+// (core/base/budget/shares.h).
 
 #ifndef QUORATE_CORE_CHRONOS_HTTP_SHARES_H_
 #define QUORATE_CORE_CHRONOS_HTTP_SHARES_H_
@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "core/chronos/engine/job_table.h"
-#include "core/rights/caller.h"
+#include "core/security/rights/caller.h"
 
 namespace quorate::chronos {
 

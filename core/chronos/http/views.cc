@@ -9,10 +9,10 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/http/message.h"
+#include "core/base/json/copy.h"
 #include "core/chronos/job/job_reader.h"
 #include "core/chronos/job/job_writer.h"
-#include "core/http/message.h"
-#include "core/json/copy.h"
 #include "io/status_macros.h"
 
 namespace quorate::chronos {

@@ -9,9 +9,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/base/json/writer.h"
 #include "core/chronos/engine/job_table.h"
-#include "core/json/writer.h"
-#include "core/rights/caller.h"
+#include "core/security/rights/caller.h"
 
 namespace quorate::chronos {
 

@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/chronos/job/job.pb.h"
-#include "core/chronos/schedule/calendar.h"
-#include "core/wire/host_attribute.h"
+#include "core/protocol/schedules/calendar.h"
+#include "core/protocol/wire/host_attribute.h"
 
 namespace quorate::chronos {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/chronos/job/job_reader.h"
-#include "core/launch_spec/lint.h"
+#include "core/protocol/launch_spec/lint.h"
 
 namespace quorate::chronos {
 

@@ -9,14 +9,14 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/budget/pattern_budget.h"
+#include "core/base/budget/pattern_budget.h"
+#include "core/base/json/value.h"
 #include "core/chronos/job/constraints.h"
 #include "core/chronos/job/json_field.h"
 #include "core/flags/text.h"
-#include "core/json/value.h"
-#include "core/overlay/names.h"
+#include "core/network/addresses/names.h"
+#include "core/protocol/volumes/name.h"
 #include "core/resources/roles.h"
-#include "core/volume_protocol/name.h"
 #include "io/status_macros.h"
 
 namespace quorate::chronos {

@@ -11,8 +11,8 @@
 #include "absl/strings/string_view.h"
 #include "core/chronos/job/job.pb.h"
 #include "core/chronos/job/json_field.h"
-#include "core/chronos/options.h"
-#include "core/chronos/schedule/schedule.h"
+#include "core/chronos/job/options.h"
+#include "core/protocol/schedules/schedule.h"
 
 namespace quorate::chronos {
 

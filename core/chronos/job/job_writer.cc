@@ -3,8 +3,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/json/copy.h"
 #include "core/chronos/job/job.pb.h"
-#include "core/json/copy.h"
 
 namespace quorate::chronos {
 namespace {

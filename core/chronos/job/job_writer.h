@@ -2,7 +2,7 @@
 #define QUORATE_CORE_CHRONOS_JOB_JOB_WRITER_H_
 
 #include "absl/strings/string_view.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
 
 namespace quorate::chronos {
 

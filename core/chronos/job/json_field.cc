@@ -7,9 +7,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "core/chronos/schedule/calendar.h"
-#include "core/json/copy.h"
-#include "core/json/trace/read_trace.h"
+#include "core/base/json/copy.h"
+#include "core/base/json/read_trace.h"
+#include "core/protocol/schedules/calendar.h"
 
 namespace quorate::chronos {
 

@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 
 namespace quorate::json {
 class ReadTrace;

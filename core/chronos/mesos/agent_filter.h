@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/api/mesos.pb.h"
 #include "core/chronos/engine/task_tracker.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "core/scheduler/launch_failures.h"
 #include "io/clock.h"
 

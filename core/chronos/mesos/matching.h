@@ -6,8 +6,8 @@
 #include <functional>
 #include <vector>
 
-#include "core/api/mesos.pb.h"
 #include "core/chronos/engine/engine.h"
+#include "core/protocol/api/mesos.pb.h"
 
 namespace quorate::chronos {
 

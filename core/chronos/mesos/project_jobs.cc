@@ -3,10 +3,10 @@
 #include <chrono>
 #include <string>
 
-#include "core/volume_protocol/files/file_options.h"
-#include "core/volume_protocol/name.h"
-#include "core/wire/project_jobs/names.h"
-#include "core/wire/project_jobs/project_jobs.pb.h"
+#include "core/protocol/volumes/file_options.h"
+#include "core/protocol/volumes/name.h"
+#include "core/protocol/wire/names.h"
+#include "core/protocol/wire/project_jobs.pb.h"
 #include "io/status_macros.h"
 
 namespace quorate::chronos {

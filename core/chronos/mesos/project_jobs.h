@@ -8,8 +8,8 @@
 #include <functional>
 #include <utility>
 
-#include "core/api/scheduler.pb.h"
 #include "core/chronos/engine/engine.h"
+#include "core/protocol/api/scheduler.pb.h"
 #include "core/scheduler/call_queue.h"
 #include "io/clock.h"
 

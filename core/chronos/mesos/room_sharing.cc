@@ -6,7 +6,7 @@
 #include "core/base/mutation.h"
 #include "core/chronos/mesos/matching.h"
 #include "core/chronos/mesos/offer_pool.h"
-#include "core/wire/room/room.h"
+#include "core/protocol/wire/room.h"
 
 namespace quorate::chronos {
 

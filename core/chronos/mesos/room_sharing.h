@@ -1,5 +1,5 @@
-// Chronos as a batch framework of core/wire/room/room.h: it requests room for
-// runs that wait, keeps off the room of others, and preempts its own runs.
+// Chronos as a batch framework of core/protocol/wire/room.h: it requests room
+// for runs that wait, keeps off the room of others, and preempts its own runs.
 
 #ifndef QUORATE_CORE_CHRONOS_MESOS_ROOM_SHARING_H_
 #define QUORATE_CORE_CHRONOS_MESOS_ROOM_SHARING_H_

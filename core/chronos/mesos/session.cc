@@ -9,8 +9,8 @@
 #include "core/base/logging.h"
 #include "core/base/mutation.h"
 #include "core/chronos/mesos/matching.h"
-#include "core/problems/report.h"
-#include "core/wire/room/room.h"
+#include "core/protocol/problems/report.h"
+#include "core/protocol/wire/room.h"
 
 namespace quorate::chronos {
 namespace {

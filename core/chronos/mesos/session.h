@@ -8,11 +8,11 @@
 #include <string>
 
 #include "core/chronos/engine/engine.h"
+#include "core/chronos/job/options.h"
 #include "core/chronos/mesos/agent_filter.h"
 #include "core/chronos/mesos/project_jobs.h"
 #include "core/chronos/mesos/room_sharing.h"
 #include "core/chronos/mesos/volume_finder.h"
-#include "core/chronos/options.h"
 #include "core/scheduler/call_queue.h"
 #include "core/scheduler/killer.h"
 #include "core/scheduler/reconciler.h"
@@ -45,7 +45,7 @@ class Session final : private scheduler::Scheduler {
                                   const std::string& usual) {
       return usual;
     }
-    // See core/problems/report.h.
+    // See core/protocol/problems/report.h.
     virtual std::string ReportProblems(const std::string& /*question*/) {
       return "";
     }

@@ -14,10 +14,10 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/auth/secret_name.h"
+#include "core/base/json/writer.h"
 #include "core/chronos/engine/job.h"
-#include "core/json/writer.h"
-#include "core/volume_protocol/mount.h"
+#include "core/protocol/volumes/mount.h"
+#include "core/security/auth/secret_name.h"
 
 namespace quorate::chronos {
 namespace {

@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/api/mesos.pb.h"
 #include "core/chronos/engine/state.pb.h"
 #include "core/chronos/job/job.pb.h"
+#include "core/protocol/api/mesos.pb.h"
 
 namespace quorate::chronos {
 

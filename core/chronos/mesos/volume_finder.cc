@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/problems/remedies.h"
-#include "core/volume_protocol/channel.h"
-#include "core/volume_protocol/name.h"
+#include "core/protocol/problems/remedies.h"
+#include "core/protocol/volumes/channel.h"
+#include "core/protocol/volumes/name.h"
 
 namespace quorate::chronos {
 namespace {

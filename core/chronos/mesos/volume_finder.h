@@ -13,8 +13,8 @@
 #include <string>
 #include <utility>
 
-#include "core/api/scheduler.pb.h"
 #include "core/chronos/engine/job.h"
+#include "core/protocol/api/scheduler.pb.h"
 #include "core/scheduler/call_queue.h"
 #include "io/clock.h"
 

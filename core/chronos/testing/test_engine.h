@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/api/mesos.pb.h"
+#include "core/base/http/message.h"
+#include "core/base/json/value.h"
 #include "core/chronos/engine/engine.h"
-#include "core/http/message.h"
-#include "core/json/value.h"
-#include "core/store/testing/memory_store.h"
+#include "core/coordination/store/testing/memory_store.h"
+#include "core/protocol/api/mesos.pb.h"
 
 namespace quorate::chronos {
 

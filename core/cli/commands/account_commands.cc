@@ -11,10 +11,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/auth/access_token.h"
-#include "core/cli/table.h"
-#include "core/http/message.h"
-#include "core/json/copy.h"
+#include "core/base/http/message.h"
+#include "core/base/json/copy.h"
+#include "core/base/text/table.h"
+#include "core/security/auth/access_token.h"
 
 namespace quorate::cli::commands {
 namespace {

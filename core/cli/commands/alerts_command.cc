@@ -8,10 +8,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
-#include "core/cli/table.h"
-#include "core/client/problems.h"
-#include "core/json/copy.h"
-#include "core/problems/sender.h"
+#include "core/base/json/copy.h"
+#include "core/base/text/table.h"
+#include "core/protocol/client/problems.h"
+#include "core/protocol/problems/sender.h"
 #include "io/transport/transport.h"
 
 namespace quorate::cli::commands {

@@ -12,11 +12,11 @@
 #include <string>
 #include <vector>
 
-#include "core/backup/cluster_repository.h"
 #include "core/cli/commands/session.h"
-#include "core/registry/registrar.h"
-#include "core/store/store.h"
-#include "core/wire/built_images.h"
+#include "core/coordination/backup/cluster_repository.h"
+#include "core/coordination/registry/registrar.h"
+#include "core/coordination/store/store.h"
+#include "core/protocol/wire/built_images.h"
 
 namespace quorate::cli::commands {
 

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/cli/table.h"
-#include "core/client/deployments.h"
-#include "core/http/message.h"
-#include "core/json/writer.h"
+#include "core/base/http/message.h"
+#include "core/base/json/writer.h"
+#include "core/base/text/table.h"
+#include "core/protocol/client/deployments.h"
 
 namespace quorate::cli::commands {
 namespace {

@@ -7,11 +7,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/cli/compose/build_sources.h"
-#include "core/cli/compose/long_syntax.h"
-#include "core/cli/compose/names.h"
-#include "core/cli/table.h"
-#include "core/marathon/spec/id.h"
+#include "core/base/text/table.h"
+#include "core/definitions/compose/build_sources.h"
+#include "core/definitions/compose/long_syntax.h"
+#include "core/definitions/compose/names.h"
+#include "core/definitions/spec/id.h"
 
 namespace quorate::cli::commands {
 namespace {

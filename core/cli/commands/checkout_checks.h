@@ -5,7 +5,7 @@
 #define QUORATE_CORE_CLI_COMMANDS_CHECKOUT_CHECKS_H_
 
 #include "core/cli/commands/session.h"
-#include "core/cli/compose/translate.h"
+#include "core/definitions/compose/translate.h"
 
 namespace quorate::cli::commands {
 

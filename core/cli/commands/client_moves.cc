@@ -7,13 +7,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/drain_command.h"
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/commands/transfer_commands.h"
 #include "core/cli/drain/service_mover.h"
-#include "core/cli/table.h"
-#include "core/client/causes.h"
-#include "core/client/refusal.h"
+#include "core/protocol/client/causes.h"
+#include "core/protocol/client/refusal.h"
 #include "io/status_macros.h"
 
 namespace quorate::cli::commands {

@@ -7,18 +7,18 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/media.h"
-#include "core/auth/security.h"
+#include "core/base/json/writer.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/host_names.h"
 #include "core/cli/disagreements.h"
 #include "core/cli/status/full_disks.h"
-#include "core/cli/table.h"
-#include "core/client/cluster.h"
-#include "core/client/maintenance.h"
-#include "core/json/writer.h"
 #include "core/log/tool/client.h"
 #include "core/log/tool/offline.h"
 #include "core/log/tool/status.h"
+#include "core/protocol/api/media.h"
+#include "core/protocol/client/cluster.h"
+#include "core/protocol/client/maintenance.h"
+#include "core/security/auth/security.h"
 #include "io/status_macros.h"
 
 namespace quorate::cli::commands {

@@ -8,12 +8,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/project_images.h"
-#include "core/cli/compose/builders.h"
-#include "core/cli/compose/names.h"
-#include "core/cli/table.h"
-#include "core/client/projects.h"
-#include "core/wire/built_images.h"
+#include "core/definitions/compose/builders.h"
+#include "core/definitions/compose/names.h"
+#include "core/protocol/client/projects.h"
+#include "core/protocol/wire/built_images.h"
 
 namespace quorate::cli::commands {
 

@@ -11,9 +11,9 @@
 #include "core/cli/commands/compose_builds.h"
 #include "core/cli/commands/session.h"
 #include "core/cli/commands/volume_stream.h"
-#include "core/cli/compose/translate.h"
-#include "core/cli/definitions/definitions.h"
+#include "core/cli/deploy/definitions.h"
 #include "core/cli/deploy/deployer.h"
+#include "core/definitions/compose/translate.h"
 
 namespace quorate::cli::commands {
 

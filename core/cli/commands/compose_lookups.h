@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "core/cli/commands/session.h"
-#include "core/cli/compose/translate.h"
-#include "core/cli/definitions/definitions.h"
+#include "core/cli/deploy/definitions.h"
+#include "core/definitions/compose/translate.h"
 
 namespace quorate::cli::commands {
 

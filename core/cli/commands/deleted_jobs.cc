@@ -4,12 +4,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/cli/table.h"
-#include "core/client/causes.h"
-#include "core/client/codes.h"
-#include "core/client/refusal.h"
-#include "core/http/url.h"
-#include "core/wire/project_jobs/names.h"
+#include "core/base/http/url.h"
+#include "core/base/text/table.h"
+#include "core/protocol/client/causes.h"
+#include "core/protocol/client/codes.h"
+#include "core/protocol/client/refusal.h"
+#include "core/protocol/wire/names.h"
 
 namespace quorate::cli::commands {
 namespace {

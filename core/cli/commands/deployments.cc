@@ -10,13 +10,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/deleted_jobs.h"
-#include "core/cli/table.h"
 #include "core/cli/tasks/log_reader.h"
 #include "core/cli/workloads/line_splitter.h"
-#include "core/marathon/json/object.h"
-#include "core/marathon/json/text.h"
-#include "core/wire/project_jobs/names.h"
+#include "core/definitions/json/object.h"
+#include "core/definitions/json/text.h"
+#include "core/protocol/wire/names.h"
 
 namespace quorate::cli::commands {
 

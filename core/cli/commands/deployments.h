@@ -5,9 +5,9 @@
 
 #include <string>
 
+#include "core/base/json/value.h"
 #include "core/cli/commands/session.h"
 #include "core/cli/deploy/deployer.h"
-#include "core/json/value.h"
 
 namespace quorate::cli::commands {
 

@@ -7,17 +7,17 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/names.h"
-#include "core/cli/compose/cluster_state.h"
-#include "core/cli/compose/names.h"
-#include "core/cli/compose/replicas.h"
-#include "core/cli/table.h"
-#include "core/client/causes.h"
-#include "core/client/volumes.h"
-#include "core/marathon/spec/id.h"
-#include "core/problems/remedies.h"
-#include "core/wire/followers.h"
+#include "core/definitions/compose/cluster_state.h"
+#include "core/definitions/compose/names.h"
+#include "core/definitions/compose/replicas.h"
+#include "core/definitions/spec/id.h"
+#include "core/protocol/client/causes.h"
+#include "core/protocol/client/volumes.h"
+#include "core/protocol/problems/remedies.h"
+#include "core/protocol/wire/followers.h"
 
 namespace quorate::cli::commands {
 namespace {

@@ -8,11 +8,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/client_moves.h"
 #include "core/cli/commands/host_names.h"
 #include "core/cli/commands/operations_command.h"
-#include "core/cli/table.h"
-#include "core/client/volumes.h"
+#include "core/protocol/client/volumes.h"
 
 namespace quorate::cli::commands {
 namespace {

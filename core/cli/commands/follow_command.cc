@@ -9,12 +9,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/deployments.h"
-#include "core/cli/compose/names.h"
-#include "core/cli/table.h"
-#include "core/marathon/json/object.h"
-#include "core/problems/remedies.h"
-#include "core/wire/followers.h"
+#include "core/definitions/compose/names.h"
+#include "core/definitions/json/object.h"
+#include "core/protocol/problems/remedies.h"
+#include "core/protocol/wire/followers.h"
 
 namespace quorate::cli::commands {
 namespace {

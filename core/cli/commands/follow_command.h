@@ -6,8 +6,8 @@
 #include <string>
 
 #include "core/cli/commands/session.h"
-#include "core/cli/follow/follower.h"
-#include "core/client/projects.h"
+#include "core/cli/deploy/follower.h"
+#include "core/protocol/client/projects.h"
 
 namespace quorate::cli::commands {
 

@@ -10,8 +10,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cli/commands/follow_command.h"
-#include "core/marathon/json/object.h"
-#include "core/wire/followers.h"
+#include "core/definitions/json/object.h"
+#include "core/protocol/wire/followers.h"
 
 namespace quorate::cli::commands {
 namespace {

@@ -1,6 +1,6 @@
 #include "core/cli/commands/host_names.h"
 
-#include "core/client/cluster.h"
+#include "core/protocol/client/cluster.h"
 
 namespace quorate::cli::commands {
 namespace {

@@ -12,7 +12,7 @@
 #include "core/cli/commands/session.h"
 #include "core/cli/views.h"
 #include "core/cli/workloads/task_selection.h"
-#include "core/problems/remedies.h"
+#include "core/protocol/problems/remedies.h"
 
 namespace quorate::cli::commands {
 

@@ -8,11 +8,11 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "core/cli/compose/names.h"
-#include "core/cli/table.h"
-#include "core/crypto/secret.h"
-#include "core/http/gzip.h"
-#include "core/wire/built_images.h"
+#include "core/base/crypto/secret.h"
+#include "core/base/http/gzip.h"
+#include "core/base/text/table.h"
+#include "core/definitions/compose/names.h"
+#include "core/protocol/wire/built_images.h"
 #include "io/status_macros.h"
 
 namespace quorate::cli::commands {

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/cli/definitions/app_files.h"
-#include "core/cli/table.h"
+#include "core/base/text/table.h"
+#include "core/cli/deploy/app_files.h"
 
 namespace quorate::cli::commands {
 namespace {

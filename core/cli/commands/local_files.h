@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/cli/commands/session.h"
-#include "core/cli/definitions/definitions.h"
+#include "core/cli/deploy/definitions.h"
 
 namespace quorate::cli::commands {
 

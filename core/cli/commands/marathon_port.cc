@@ -4,10 +4,10 @@
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/json/copy.h"
 #include "core/cli/commands/settings_commands.h"
-#include "core/client/codes.h"
-#include "core/json/copy.h"
-#include "core/settings/values.h"
+#include "core/hosts/setting_values.h"
+#include "core/protocol/client/codes.h"
 
 namespace quorate::cli::commands {
 namespace {

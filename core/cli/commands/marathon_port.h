@@ -6,7 +6,7 @@
 #include <string>
 
 #include "core/cli/commands/session.h"
-#include "core/cli/compose/translate.h"
+#include "core/definitions/compose/translate.h"
 
 namespace quorate::cli::commands {
 

@@ -11,7 +11,7 @@
 #include "core/cli/views.h"
 #include "core/cli/workloads/names.h"
 #include "core/cli/workloads/task_selection.h"
-#include "core/client/jobs.h"
+#include "core/protocol/client/jobs.h"
 
 namespace quorate::cli::commands {
 

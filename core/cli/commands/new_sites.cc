@@ -7,12 +7,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/operations_command.h"
-#include "core/cli/table.h"
-#include "core/client/causes.h"
-#include "core/marathon/json/read.h"
-#include "core/marathon/spec/encoding.h"
-#include "core/marathon/spec/id.h"
+#include "core/definitions/json/read.h"
+#include "core/definitions/spec/encoding.h"
+#include "core/definitions/spec/id.h"
+#include "core/protocol/client/causes.h"
 
 namespace quorate::cli::commands {
 namespace {

@@ -14,7 +14,7 @@
 
 #include "core/cli/commands/session.h"
 #include "core/cli/deploy/deployer.h"
-#include "core/client/certificates.h"
+#include "core/protocol/client/certificates.h"
 
 namespace quorate::cli::commands {
 

@@ -5,21 +5,21 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/json/copy.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/local_files.h"
 #include "core/cli/commands/names.h"
-#include "core/cli/compose/field.h"
-#include "core/cli/compose/names.h"
-#include "core/cli/table.h"
-#include "core/client/projects.h"
-#include "core/json/copy.h"
-#include "core/marathon/json/read.h"
-#include "core/marathon/json/write.h"
-#include "core/marathon/spec/encoding.h"
-#include "core/marathon/spec/lost_hosts.h"
-#include "core/marathon/spec/one_off.h"
-#include "core/marathon/spec/service_policies.h"
-#include "core/problems/remedies.h"
+#include "core/definitions/compose/field.h"
+#include "core/definitions/compose/names.h"
+#include "core/definitions/json/read.h"
+#include "core/definitions/json/write.h"
+#include "core/definitions/spec/encoding.h"
+#include "core/definitions/spec/lost_hosts.h"
+#include "core/definitions/spec/one_off.h"
+#include "core/definitions/spec/service_policies.h"
+#include "core/protocol/client/projects.h"
+#include "core/protocol/problems/remedies.h"
 
 namespace quorate::cli::commands {
 namespace {

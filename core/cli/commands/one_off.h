@@ -10,8 +10,8 @@
 
 #include "core/cli/commands/compose_deploy.h"
 #include "core/cli/commands/session.h"
-#include "core/launch_spec/exec_request.h"
-#include "core/marathon/spec/service.h"
+#include "core/definitions/spec/service.h"
+#include "core/protocol/launch_spec/exec_request.h"
 
 namespace quorate::cli::commands {
 

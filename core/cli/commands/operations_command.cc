@@ -5,12 +5,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/json/copy.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/host_names.h"
-#include "core/cli/table.h"
-#include "core/client/causes.h"
-#include "core/client/refusal.h"
-#include "core/json/copy.h"
-#include "core/problems/remedies.h"
+#include "core/protocol/client/causes.h"
+#include "core/protocol/client/refusal.h"
+#include "core/protocol/problems/remedies.h"
 
 namespace quorate::cli::commands {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "core/cli/commands/session.h"
 #include "core/cli/drain/drain_client.h"
-#include "core/client/operations.h"
+#include "core/protocol/client/operations.h"
 
 namespace quorate::cli::commands {
 

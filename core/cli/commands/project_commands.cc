@@ -7,17 +7,17 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/change_commands.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/follow_command.h"
 #include "core/cli/commands/names.h"
-#include "core/cli/compose/names.h"
-#include "core/cli/table.h"
 #include "core/cli/workloads/names.h"
-#include "core/client/causes.h"
-#include "core/client/refusal.h"
-#include "core/marathon/spec/id.h"
-#include "core/problems/remedies.h"
+#include "core/definitions/compose/names.h"
+#include "core/definitions/spec/id.h"
+#include "core/protocol/client/causes.h"
+#include "core/protocol/client/refusal.h"
+#include "core/protocol/problems/remedies.h"
 
 namespace quorate::cli::commands {
 namespace {

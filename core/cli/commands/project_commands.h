@@ -8,7 +8,7 @@
 
 #include "core/cli/commands/session.h"
 #include "core/cli/deploy/deployer.h"
-#include "core/client/projects.h"
+#include "core/protocol/client/projects.h"
 
 namespace quorate::cli::commands {
 

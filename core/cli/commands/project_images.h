@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "core/cli/commands/session.h"
-#include "core/cli/compose/build_sources.h"
-#include "core/cli/compose/translate.h"
+#include "core/definitions/compose/build_sources.h"
+#include "core/definitions/compose/translate.h"
 
 namespace quorate::cli::commands {
 

@@ -4,11 +4,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/names.h"
-#include "core/cli/table.h"
-#include "core/client/deployments.h"
-#include "core/client/framework_client.h"
+#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/framework_client.h"
 
 namespace quorate::cli::commands {
 namespace {

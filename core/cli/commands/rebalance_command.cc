@@ -9,8 +9,8 @@
 #include "core/cli/commands/host_names.h"
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/drain/rebalance.h"
-#include "core/client/framework_client.h"
-#include "core/client/refusal.h"
+#include "core/protocol/client/framework_client.h"
+#include "core/protocol/client/refusal.h"
 
 namespace quorate::cli::commands {
 namespace {

@@ -9,12 +9,12 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/names.h"
-#include "core/cli/table.h"
-#include "core/client/causes.h"
-#include "core/client/framework_client.h"
-#include "core/client/replicas.h"
-#include "core/problems/remedies.h"
+#include "core/protocol/client/causes.h"
+#include "core/protocol/client/framework_client.h"
+#include "core/protocol/client/replicas.h"
+#include "core/protocol/problems/remedies.h"
 
 namespace quorate::cli::commands {
 namespace {

@@ -11,12 +11,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
-#include "core/auth/secret_name.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/secret_users.h"
-#include "core/cli/table.h"
-#include "core/client/causes.h"
-#include "core/client/credentials.h"
-#include "core/problems/remedies.h"
+#include "core/protocol/client/causes.h"
+#include "core/protocol/client/credentials.h"
+#include "core/protocol/problems/remedies.h"
+#include "core/security/auth/secret_name.h"
 
 namespace quorate::cli::commands {
 namespace {

@@ -6,10 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/auth/secret_name.h"
-#include "core/client/projects.h"
-#include "core/client/refusal.h"
-#include "core/client/secret_references.h"
+#include "core/protocol/client/projects.h"
+#include "core/protocol/client/refusal.h"
+#include "core/protocol/client/secret_references.h"
+#include "core/security/auth/secret_name.h"
 
 namespace quorate::cli::commands {
 namespace {

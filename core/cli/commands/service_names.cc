@@ -4,13 +4,13 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/project_commands.h"
-#include "core/cli/compose/names.h"
-#include "core/cli/table.h"
-#include "core/client/refusal.h"
-#include "core/client/volumes.h"
-#include "core/marathon/spec/id.h"
+#include "core/definitions/compose/names.h"
+#include "core/definitions/spec/id.h"
+#include "core/protocol/client/refusal.h"
+#include "core/protocol/client/volumes.h"
 
 namespace quorate::cli::commands {
 namespace {

@@ -11,8 +11,8 @@
 
 #include "core/cli/commands/session.h"
 #include "core/cli/workloads/task_selection.h"
-#include "core/client/projects.h"
-#include "core/client/replicas.h"
+#include "core/protocol/client/projects.h"
+#include "core/protocol/client/replicas.h"
 
 namespace quorate::cli::commands {
 

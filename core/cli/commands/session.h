@@ -28,17 +28,17 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/base/http/message.h"
+#include "core/base/json/value.h"
 #include "core/cli/commands/shell.h"
-#include "core/cli/leader/leader_client.h"
+#include "core/cli/leader_client.h"
 #include "core/cli/survey.h"
-#include "core/client/causes.h"
-#include "core/client/decode.h"
-#include "core/client/framework_client.h"
-#include "core/client/hosts.h"
-#include "core/client/refusal.h"
 #include "core/flags/flags.h"
-#include "core/http/message.h"
-#include "core/json/value.h"
+#include "core/protocol/client/causes.h"
+#include "core/protocol/client/decode.h"
+#include "core/protocol/client/framework_client.h"
+#include "core/protocol/client/hosts.h"
+#include "core/protocol/client/refusal.h"
 #include "io/environment.h"
 
 namespace quorate::cli::commands {
@@ -127,7 +127,7 @@ class Session {
   // Parses the answer of Master().
   absl::StatusOr<json::Value> MasterJson(const http::Request& request);
 
-  // These decode the answer as one of the structs of core/client.
+  // These decode the answer as one of the structs of core/protocol/client.
   template <typename T>
   absl::StatusOr<client::Answer<T>> AskMaster(const http::Request& request) {
     return client::DecodeText<T>(Master(request));

@@ -9,12 +9,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/cli/table.h"
+#include "core/base/http/url.h"
+#include "core/base/json/copy.h"
+#include "core/base/text/table.h"
 #include "core/hosts/files.h"
-#include "core/http/url.h"
-#include "core/json/copy.h"
-#include "core/settings/catalog.h"
-#include "core/settings/values.h"
+#include "core/hosts/setting_values.h"
+#include "core/hosts/settings/catalog.h"
 
 namespace quorate::cli::commands {
 namespace {

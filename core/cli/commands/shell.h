@@ -16,9 +16,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/cli/compose/project.h"
-#include "core/election/election.h"
-#include "core/volume_protocol/files/archive.h"
+#include "core/coordination/election/election.h"
+#include "core/definitions/compose/project.h"
+#include "core/protocol/volumes/archive.h"
 #include "io/environment.h"
 
 namespace quorate::cli::compose {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/json/copy.h"
 #include "core/cli/commands/cluster_commands.h"
 #include "core/cli/commands/host_names.h"
 #include "core/cli/commands/settings_commands.h"
@@ -19,17 +20,16 @@
 #include "core/cli/status/network.h"
 #include "core/cli/status/problems.h"
 #include "core/cli/status/status_view.h"
-#include "core/client/cluster.h"
-#include "core/client/deployments.h"
-#include "core/client/jobs.h"
-#include "core/client/maintenance.h"
-#include "core/client/quorum.h"
-#include "core/client/refusal.h"
-#include "core/election/cluster_record.h"
-#include "core/election/ensemble_survey.h"
-#include "core/election/master_url.h"
-#include "core/json/copy.h"
-#include "core/wire/followers.h"
+#include "core/coordination/election/cluster_record.h"
+#include "core/coordination/election/ensemble_survey.h"
+#include "core/coordination/election/master_url.h"
+#include "core/protocol/client/cluster.h"
+#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/jobs.h"
+#include "core/protocol/client/maintenance.h"
+#include "core/protocol/client/quorum.h"
+#include "core/protocol/client/refusal.h"
+#include "core/protocol/wire/followers.h"
 
 namespace quorate::cli::commands {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "core/cli/commands/session.h"
 #include "core/cli/status/status_view.h"
-#include "core/client/volumes.h"
+#include "core/protocol/client/volumes.h"
 
 namespace quorate::cli::commands {
 

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/cluster_commands.h"
 #include "core/cli/commands/host_names.h"
 #include "core/cli/commands/names.h"
@@ -16,18 +17,17 @@
 #include "core/cli/commands/volume_command.h"
 #include "core/cli/deploy/lines.h"
 #include "core/cli/job_views.h"
-#include "core/cli/table.h"
-#include "core/cli/why/why_view.h"
+#include "core/cli/why_view.h"
 #include "core/cli/workloads/event_views.h"
 #include "core/cli/workloads/history.h"
 #include "core/cli/workloads/task_selection.h"
 #include "core/cli/workloads/workload_views.h"
-#include "core/client/apps.h"
-#include "core/client/causes.h"
-#include "core/client/deployments.h"
-#include "core/client/framework_client.h"
-#include "core/client/jobs.h"
-#include "core/client/offers.h"
+#include "core/protocol/client/apps.h"
+#include "core/protocol/client/causes.h"
+#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/framework_client.h"
+#include "core/protocol/client/jobs.h"
+#include "core/protocol/client/offers.h"
 
 namespace quorate::cli::commands {
 namespace {

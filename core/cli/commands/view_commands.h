@@ -3,9 +3,9 @@
 #ifndef QUORATE_CORE_CLI_COMMANDS_VIEW_COMMANDS_H_
 #define QUORATE_CORE_CLI_COMMANDS_VIEW_COMMANDS_H_
 
+#include "core/base/json/value.h"
 #include "core/cli/commands/session.h"
 #include "core/cli/workloads/names.h"
-#include "core/json/value.h"
 
 namespace quorate::cli::commands {
 

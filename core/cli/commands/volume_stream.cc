@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/cluster_commands.h"
 #include "core/cli/commands/host_names.h"
 #include "core/cli/deploy/deployer.h"
-#include "core/cli/table.h"
-#include "core/client/refusal.h"
-#include "core/marathon/json/object.h"
-#include "core/problems/remedies.h"
+#include "core/definitions/json/object.h"
+#include "core/protocol/client/refusal.h"
+#include "core/protocol/problems/remedies.h"
 
 namespace quorate::cli::commands {
 

@@ -10,7 +10,7 @@
 
 #include "core/cli/commands/session.h"
 #include "core/cli/workloads/task_selection.h"
-#include "core/client/transfers.h"
+#include "core/protocol/client/transfers.h"
 
 namespace quorate::cli::commands {
 

@@ -1,10 +1,10 @@
 #include "core/cli/deploy/definition_file.h"
 
 #include "absl/strings/str_cat.h"
-#include "core/cli/table.h"
-#include "core/client/framework_client.h"
-#include "core/marathon/json/text.h"
-#include "core/marathon/spec/id.h"
+#include "core/base/text/table.h"
+#include "core/definitions/json/text.h"
+#include "core/definitions/spec/id.h"
+#include "core/protocol/client/framework_client.h"
 
 namespace quorate::cli {
 

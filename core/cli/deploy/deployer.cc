@@ -11,14 +11,14 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/base/text/table.h"
 #include "core/cli/deploy/lines.h"
-#include "core/cli/table.h"
-#include "core/client/causes.h"
-#include "core/marathon/spec/file_mounts.h"
-#include "core/marathon/spec/id.h"
-#include "core/marathon/spec/resolved_image.h"
-#include "core/problems/remedies.h"
-#include "core/wire/built_images.h"
+#include "core/definitions/spec/file_mounts.h"
+#include "core/definitions/spec/id.h"
+#include "core/definitions/spec/resolved_image.h"
+#include "core/protocol/client/causes.h"
+#include "core/protocol/problems/remedies.h"
+#include "core/protocol/wire/built_images.h"
 
 namespace quorate::cli {
 namespace {

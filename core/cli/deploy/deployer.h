@@ -17,10 +17,10 @@
 #include <string>
 #include <vector>
 
+#include "core/base/json/value.h"
 #include "core/cli/deploy/definition_file.h"
-#include "core/client/deployments.h"
-#include "core/client/framework_client.h"
-#include "core/json/value.h"
+#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/framework_client.h"
 #include "io/clock.h"
 
 namespace quorate::cli {

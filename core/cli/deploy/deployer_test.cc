@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "core/client/framework_client.h"
-#include "core/http/server.h"
-#include "core/http/testing/fakes.h"
+#include "core/base/http/server.h"
+#include "core/base/http/testing/fakes.h"
+#include "core/protocol/client/framework_client.h"
 #include "gtest/gtest.h"
 
 namespace quorate::cli {

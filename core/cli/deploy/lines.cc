@@ -6,10 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/cli/table.h"
-#include "core/marathon/json/diff.h"
-#include "core/marathon/json/text.h"
-#include "core/problems/remedies.h"
+#include "core/base/text/table.h"
+#include "core/definitions/json/diff.h"
+#include "core/definitions/json/text.h"
+#include "core/protocol/problems/remedies.h"
 
 namespace quorate::cli {
 namespace {

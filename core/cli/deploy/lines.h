@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "core/cli/table.h"
-#include "core/client/deployments.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
+#include "core/base/text/table.h"
+#include "core/protocol/client/deployments.h"
 
 namespace quorate::cli {
 

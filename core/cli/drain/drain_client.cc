@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
-#include "core/cli/table.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
+#include "core/base/text/table.h"
 #include "io/status_macros.h"
 
 namespace quorate::cli {

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/cli/leader/leader_client.h"
-#include "core/client/maintenance.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
+#include "core/cli/leader_client.h"
+#include "core/protocol/client/maintenance.h"
 
 namespace quorate::cli {
 

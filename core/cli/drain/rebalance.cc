@@ -3,8 +3,8 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "core/cli/table.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
+#include "core/base/text/table.h"
 
 namespace quorate::cli {
 namespace {

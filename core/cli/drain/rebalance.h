@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "core/client/cluster.h"
-#include "core/client/deployments.h"
-#include "core/client/maintenance.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
+#include "core/protocol/client/cluster.h"
+#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/maintenance.h"
 
 namespace quorate::cli {
 

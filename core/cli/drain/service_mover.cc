@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/text/table.h"
 #include "core/cli/drain/drain_client.h"
-#include "core/cli/table.h"
-#include "core/client/maintenance.h"
-#include "core/client/refusal.h"
-#include "core/client/tasks.h"
+#include "core/protocol/client/maintenance.h"
+#include "core/protocol/client/refusal.h"
+#include "core/protocol/client/tasks.h"
 
 namespace quorate::cli {
 namespace {

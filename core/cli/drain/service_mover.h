@@ -14,10 +14,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/cli/leader/leader_client.h"
-#include "core/client/framework_client.h"
-#include "core/client/maintenance.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
+#include "core/cli/leader_client.h"
+#include "core/protocol/client/framework_client.h"
+#include "core/protocol/client/maintenance.h"
 #include "io/clock.h"
 
 namespace quorate::cli {

@@ -6,8 +6,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/json/value.h"
 #include "core/hosts/files.h"
-#include "core/json/value.h"
 
 namespace quorate::cli {
 namespace {

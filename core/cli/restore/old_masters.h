@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/backup/registry_backup.h"
 #include "core/cli/restore/restored_parts.h"
-#include "core/client/channel.h"
+#include "core/coordination/registry/registry_backup.h"
+#include "core/protocol/client/channel.h"
 
 namespace quorate::cli {
 

@@ -11,8 +11,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/backup/trial.h"
-#include "core/store/store.h"
+#include "core/coordination/backup/trial.h"
+#include "core/coordination/store/store.h"
 #include "io/clock.h"
 
 namespace quorate::cli {

@@ -5,14 +5,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/backup/registry_backup.h"
+#include "core/base/json/value.h"
 #include "core/cli/restore/pauses.h"
-#include "core/json/value.h"
-#include "core/problems/problems.pb.h"
-#include "core/registry/records.h"
-#include "core/settings/settings.pb.h"
-#include "core/settings/values.h"
-#include "core/store/backup_file.h"
+#include "core/coordination/registry/records.h"
+#include "core/coordination/registry/registry_backup.h"
+#include "core/coordination/store/backup_file.h"
+#include "core/hosts/setting_values.h"
+#include "core/hosts/settings/settings.pb.h"
+#include "core/protocol/problems/problems.pb.h"
 #include "io/status_macros.h"
 
 namespace quorate::cli {

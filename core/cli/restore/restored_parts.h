@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/backup/cluster_backup.h"
+#include "core/coordination/backup/cluster_backup.h"
 #include "io/clock.h"
 #include "io/random.h"
 

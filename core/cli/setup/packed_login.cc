@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/auth/access_token.h"
+#include "core/security/auth/access_token.h"
 
 namespace quorate::cli {
 

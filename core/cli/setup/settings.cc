@@ -10,10 +10,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/cli/setup/encoding.h"
-#include "core/client/cluster.h"
+#include "core/definitions/compose/encoding.h"
 #include "core/flags/text.h"
 #include "core/hosts/files.h"
+#include "core/protocol/client/cluster.h"
 #include "io/status_macros.h"
 
 namespace quorate::cli {

@@ -12,7 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 
 namespace quorate::cli {
 

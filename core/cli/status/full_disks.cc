@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "core/cli/table.h"
+#include "core/base/text/table.h"
 
 namespace quorate::cli {
 

@@ -5,7 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/cli/status/status_view.h"
-#include "core/client/maintenance.h"
+#include "core/protocol/client/maintenance.h"
 
 namespace quorate::cli {
 

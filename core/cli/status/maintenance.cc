@@ -7,10 +7,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/cli/table.h"
-#include "core/client/cluster.h"
-#include "core/client/maintenance.h"
-#include "core/marathon/spec/version.h"
+#include "core/base/text/table.h"
+#include "core/definitions/spec/version.h"
+#include "core/protocol/client/cluster.h"
+#include "core/protocol/client/maintenance.h"
 
 namespace quorate::cli {
 namespace {

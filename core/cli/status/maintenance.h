@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "io/clock.h"
 
 namespace quorate::cli {

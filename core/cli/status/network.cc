@@ -1,8 +1,8 @@
 #include "core/cli/status/network.h"
 
 #include "absl/strings/str_cat.h"
-#include "core/cli/table.h"
-#include "core/client/refusal.h"
+#include "core/base/text/table.h"
+#include "core/protocol/client/refusal.h"
 
 namespace quorate::cli {
 

@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/cli/status/status_view.h"
-#include "core/client/network.h"
+#include "core/protocol/client/network.h"
 
 namespace quorate::cli {
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/cli/table.h"
-#include "core/client/refusal.h"
+#include "core/base/text/table.h"
+#include "core/protocol/client/refusal.h"
 
 namespace quorate::cli {
 

@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/cli/status/status_view.h"
-#include "core/client/problems.h"
+#include "core/protocol/client/problems.h"
 #include "io/clock.h"
 
 namespace quorate::cli {

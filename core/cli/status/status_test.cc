@@ -2,12 +2,12 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "core/base/json/copy.h"
 #include "core/cli/status/maintenance.h"
 #include "core/cli/status/network.h"
 #include "core/cli/status/status_view.h"
-#include "core/client/deployments.h"
-#include "core/client/quorum.h"
-#include "core/json/copy.h"
+#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/quorum.h"
 #include "gtest/gtest.h"
 
 namespace quorate::cli {

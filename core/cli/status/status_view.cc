@@ -9,10 +9,10 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "core/cli/table.h"
-#include "core/client/refusal.h"
-#include "core/json/copy.h"
-#include "core/json/writer.h"
+#include "core/base/json/copy.h"
+#include "core/base/json/writer.h"
+#include "core/base/text/table.h"
+#include "core/protocol/client/refusal.h"
 
 namespace quorate::cli {
 namespace {

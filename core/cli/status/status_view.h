@@ -8,14 +8,14 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/base/json/value.h"
 #include "core/cli/survey.h"
 #include "core/cli/views.h"
-#include "core/client/cluster.h"
-#include "core/client/deployments.h"
-#include "core/client/jobs.h"
-#include "core/client/quorum.h"
-#include "core/election/ensemble_survey.h"
-#include "core/json/value.h"
+#include "core/coordination/election/ensemble_survey.h"
+#include "core/protocol/client/cluster.h"
+#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/jobs.h"
+#include "core/protocol/client/quorum.h"
 
 namespace quorate::cli {
 

@@ -9,8 +9,8 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/json/value.h"
 #include "core/cli/tasks/sandbox_path.h"
-#include "core/json/value.h"
 #include "io/status_macros.h"
 #include "io/transport/transport.h"
 

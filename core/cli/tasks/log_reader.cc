@@ -5,10 +5,10 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/http/message.h"
+#include "core/base/json/value.h"
 #include "core/cli/tasks/sandbox_path.h"
-#include "core/client/sandboxes.h"
-#include "core/http/message.h"
-#include "core/json/value.h"
+#include "core/protocol/client/sandboxes.h"
 
 namespace quorate::cli {
 namespace {

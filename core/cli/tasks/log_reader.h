@@ -12,8 +12,8 @@
 #include <string>
 #include <utility>
 
-#include "core/api/agent.pb.h"
 #include "core/cli/tasks/task_lookup.h"
+#include "core/protocol/api/agent.pb.h"
 #include "io/stdio.h"
 
 namespace quorate::cli {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "core/cli/tasks/task_lookup.h"
-#include "core/client/sandboxes.h"
+#include "core/protocol/client/sandboxes.h"
 
 namespace quorate::cli {
 

@@ -7,7 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/client/tasks.h"
+#include "core/protocol/client/tasks.h"
 #include "io/status_macros.h"
 
 namespace quorate::cli {

@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/api/master.pb.h"
+#include "core/base/http/client.h"
 #include "core/cli/survey.h"
 #include "core/cli/zookeeper_masters.h"
-#include "core/election/election.h"
-#include "core/exec/operator_call.h"
-#include "core/http/client.h"
+#include "core/coordination/election/election.h"
+#include "core/protocol/api/master.pb.h"
+#include "core/protocol/exec/operator_call.h"
 #include "io/environment.h"
 
 namespace quorate::cli {

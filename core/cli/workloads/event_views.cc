@@ -3,10 +3,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "core/cli/table.h"
+#include "core/base/text/table.h"
 #include "core/cli/workloads/task_selection.h"
-#include "core/client/tasks.h"
 #include "core/flags/values.h"
+#include "core/protocol/client/tasks.h"
 
 namespace quorate::cli {
 namespace {

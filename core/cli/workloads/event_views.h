@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "core/client/events.h"
+#include "core/protocol/client/events.h"
 
 namespace quorate::cli {
 

@@ -5,11 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/cli/table.h"
-#include "core/client/apps.h"
-#include "core/marathon/json/diff.h"
-#include "core/marathon/json/read.h"
-#include "core/marathon/json/text.h"
+#include "core/base/text/table.h"
+#include "core/definitions/json/diff.h"
+#include "core/definitions/json/read.h"
+#include "core/definitions/json/text.h"
+#include "core/protocol/client/apps.h"
 
 namespace quorate::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 
 namespace quorate::cli {
 

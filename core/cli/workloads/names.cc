@@ -7,12 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
-#include "core/cli/table.h"
-#include "core/client/deployments.h"
-#include "core/client/framework_client.h"
-#include "core/client/jobs.h"
+#include "core/base/text/table.h"
+#include "core/definitions/spec/id.h"
 #include "core/flags/text.h"
-#include "core/marathon/spec/id.h"
+#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/framework_client.h"
+#include "core/protocol/client/jobs.h"
 #include "io/status_macros.h"
 
 namespace quorate::cli {

@@ -10,9 +10,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/client/deployments.h"
-#include "core/client/jobs.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
+#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/jobs.h"
 
 namespace quorate::cli {
 

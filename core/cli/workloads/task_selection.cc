@@ -8,15 +8,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "core/api/task_state.h"
-#include "core/cli/table.h"
+#include "core/base/text/table.h"
 #include "core/cli/workloads/names.h"
-#include "core/client/deployments.h"
-#include "core/client/instances.h"
-#include "core/client/jobs.h"
-#include "core/client/tasks.h"
-#include "core/marathon/spec/version.h"
-#include "core/problems/remedies.h"
+#include "core/definitions/spec/version.h"
+#include "core/protocol/api/task_state.h"
+#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/instances.h"
+#include "core/protocol/client/jobs.h"
+#include "core/protocol/client/tasks.h"
+#include "core/protocol/problems/remedies.h"
 
 namespace quorate::cli {
 namespace {

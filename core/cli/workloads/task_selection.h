@@ -10,9 +10,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/api/master.pb.h"
+#include "core/base/json/value.h"
 #include "core/cli/tasks/task_lookup.h"
-#include "core/json/value.h"
+#include "core/protocol/api/master.pb.h"
 #include "io/clock.h"
 
 namespace quorate::cli {

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "core/cli/table.h"
-#include "core/cli/terminal.h"
+#include "core/base/text/table.h"
+#include "core/base/text/terminal.h"
 
 namespace quorate::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 
 namespace quorate::cli {
 

@@ -8,13 +8,13 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "core/base/text/table.h"
 #include "core/cli/deploy/lines.h"
-#include "core/cli/table.h"
-#include "core/client/deployments.h"
-#include "core/client/instances.h"
-#include "core/client/jobs.h"
-#include "core/marathon/json/text.h"
-#include "core/problems/remedies.h"
+#include "core/definitions/json/text.h"
+#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/instances.h"
+#include "core/protocol/client/jobs.h"
+#include "core/protocol/problems/remedies.h"
 
 namespace quorate::cli {
 namespace {

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "core/base/json/value.h"
 #include "core/cli/workloads/names.h"
-#include "core/client/jobs.h"
-#include "core/json/value.h"
-#include "core/problems/remedies.h"
+#include "core/protocol/client/jobs.h"
+#include "core/protocol/problems/remedies.h"
 
 namespace quorate::cli {
 

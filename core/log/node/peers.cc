@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "core/base/mutation.h"
-#include "core/wire/authenticator.h"
+#include "core/protocol/link/authenticator.h"
 
 namespace quorate::log {
 namespace {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/log/paxos/types.h"
-#include "core/wire/link.h"
+#include "core/protocol/link/link.h"
 #include "io/environment.h"
 
 namespace quorate::log {

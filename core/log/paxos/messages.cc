@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/escaping.h"
-#include "core/budget/decoded_size.h"
+#include "core/base/budget/decoded_size.h"
 #include "core/log/paxos/usage.h"
 
 namespace quorate::log {

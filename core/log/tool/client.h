@@ -13,7 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/log/paxos/log.pb.h"
-#include "core/wire/link.h"
+#include "core/protocol/link/link.h"
 #include "io/environment.h"
 
 namespace quorate::log_tool {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
 #include "core/log/paxos/log.pb.h"
 #include "core/log/tool/client.h"
 

@@ -25,11 +25,11 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/marathon/catalog/edits.h"
-#include "core/marathon/engine/options.h"
+#include "core/coordination/store/store.h"
+#include "core/definitions/catalog/edits.h"
+#include "core/marathon/engine/context/options.h"
 #include "core/marathon/state/event.h"
 #include "core/marathon/state/state.h"
-#include "core/store/store.h"
 #include "io/network.h"
 
 namespace quorate::election {

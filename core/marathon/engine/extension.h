@@ -6,8 +6,8 @@
 
 #include <string>
 
+#include "core/coordination/store/store.h"
 #include "core/marathon/state/deployment.h"
-#include "core/store/store.h"
 
 namespace mesos::v1 {
 class TaskStatus;

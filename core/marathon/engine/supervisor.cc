@@ -3,17 +3,17 @@
 #include <chrono>
 #include <vector>
 
+#include "core/definitions/spec/named_mounts.h"
+#include "core/definitions/spec/networking.h"
 #include "core/marathon/engine/deployments/definitions.h"
 #include "core/marathon/engine/deployments/early_pulls.h"
-#include "core/marathon/engine/deployments/start_order.h"
-#include "core/marathon/engine/modes/agent_coverage.h"
-#include "core/marathon/engine/modes/modes.h"
+#include "core/marathon/engine/instances/service_watch.h"
 #include "core/marathon/engine/placement/homes.h"
-#include "core/marathon/engine/placement/sidecars.h"
-#include "core/marathon/engine/verdict/service_watch.h"
+#include "core/marathon/engine/rules/agent_coverage.h"
+#include "core/marathon/engine/rules/modes.h"
+#include "core/marathon/engine/rules/sidecars.h"
+#include "core/marathon/engine/rules/start_order.h"
 #include "core/marathon/engine/volumes/growth.h"
-#include "core/marathon/spec/named_mounts.h"
-#include "core/marathon/spec/networking.h"
 #include "core/marathon/state/suspects.h"
 
 namespace quorate::marathon {

@@ -6,13 +6,13 @@
 #define QUORATE_CORE_MARATHON_ENGINE_SUPERVISOR_H_
 
 #include "core/marathon/engine/agents/network_publisher.h"
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/context.h"
 #include "core/marathon/engine/deployments/deployer.h"
 #include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/placement/launch_queue.h"
 #include "core/marathon/engine/placement/launcher.h"
 #include "core/marathon/engine/volumes/reservations.h"
-#include "core/marathon/planner/rollout.h"
+#include "core/marathon/planning/rollout.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {

@@ -5,11 +5,11 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/crypto/secret.h"
+#include "core/base/crypto/secret.h"
+#include "core/definitions/spec/id.h"
+#include "core/definitions/spec/problem.h"
+#include "core/marathon/http/authorization.h"
 #include "core/marathon/http/responses.h"
-#include "core/marathon/requests/authorization.h"
-#include "core/marathon/spec/id.h"
-#include "core/marathon/spec/problem.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {

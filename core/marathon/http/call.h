@@ -10,15 +10,15 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/http/message.h"
-#include "core/json/value.h"
-#include "core/marathon/admission/admitted.h"
-#include "core/marathon/admission/intent.h"
+#include "core/base/http/message.h"
+#include "core/base/json/value.h"
+#include "core/definitions/requests/context.h"
 #include "core/marathon/engine/engine.h"
+#include "core/marathon/http/admitted.h"
+#include "core/marathon/http/intent.h"
 #include "core/marathon/http/query.h"
-#include "core/marathon/requests/context.h"
-#include "core/marathon/views/warnings.h"
-#include "core/rights/caller.h"
+#include "core/marathon/http/views/warnings.h"
+#include "core/security/rights/caller.h"
 #include "io/clock.h"
 
 namespace quorate::framework_host {

@@ -19,9 +19,9 @@
 
 #include "absl/strings/string_view.h"
 #include "core/base/backoff.h"
-#include "core/http/server.h"
-#include "core/marathon/json/object.h"
-#include "core/rights/caller.h"
+#include "core/base/http/server.h"
+#include "core/definitions/json/object.h"
+#include "core/security/rights/caller.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "core/http/testing/fakes.h"
+#include "core/base/http/testing/fakes.h"
 #include "gtest/gtest.h"
 
 namespace quorate::marathon {

@@ -5,7 +5,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/http/message.h"
+#include "core/base/http/message.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {

@@ -3,9 +3,9 @@
 #include <map>
 #include <vector>
 
-#include "core/client/codes.h"
+#include "core/definitions/spec/problem.h"
 #include "core/marathon/engine/deployments/preconditions.h"
-#include "core/marathon/spec/problem.h"
+#include "core/protocol/client/codes.h"
 
 namespace quorate::marathon {
 namespace {

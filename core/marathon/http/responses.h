@@ -8,8 +8,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "core/http/message.h"
-#include "core/marathon/json/object.h"
+#include "core/base/http/message.h"
+#include "core/definitions/json/object.h"
 
 namespace quorate::marathon {
 

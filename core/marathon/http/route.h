@@ -4,8 +4,8 @@
 #define QUORATE_CORE_MARATHON_HTTP_ROUTE_H_
 
 #include "absl/strings/string_view.h"
-#include "core/http/message.h"
-#include "core/rights/right.h"
+#include "core/base/http/message.h"
+#include "core/security/rights/right.h"
 
 namespace quorate::marathon {
 

@@ -5,7 +5,7 @@
 
 #include <optional>
 
-#include "core/marathon/spec/parts.h"
+#include "core/definitions/spec/parts.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/marathon/catalog/claims.h"
-#include "core/marathon/json/write.h"
-#include "core/marathon/spec/replacement.h"
+#include "core/definitions/catalog/claims.h"
+#include "core/definitions/json/write.h"
+#include "core/definitions/spec/replacement.h"
 
 namespace quorate::marathon {
 namespace {

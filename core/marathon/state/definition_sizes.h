@@ -9,7 +9,7 @@
 #include <map>
 #include <string>
 
-#include "core/marathon/catalog/change.h"
+#include "core/definitions/catalog/change.h"
 
 namespace quorate::marathon {
 

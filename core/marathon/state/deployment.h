@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "core/marathon/catalog/change.h"
-#include "core/marathon/planner/plan.h"
+#include "core/definitions/catalog/change.h"
+#include "core/marathon/state/plan.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "core/marathon/spec/run_spec.h"
+#include "core/definitions/spec/run_spec.h"
 #include "core/marathon/state/deployment.h"
 #include "core/marathon/state/instance.h"
 #include "io/clock.h"

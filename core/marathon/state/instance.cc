@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "core/base/mutation.h"
-#include "core/marathon/spec/named_mounts.h"
-#include "core/wire/host_attribute.h"
+#include "core/definitions/spec/named_mounts.h"
+#include "core/protocol/wire/host_attribute.h"
 
 namespace quorate::marathon {
 namespace {

@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/marathon/spec/residency.h"
-#include "core/marathon/spec/run_spec.h"
+#include "core/definitions/spec/residency.h"
+#include "core/definitions/spec/run_spec.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/marathon/spec/run_spec.h"
+#include "core/definitions/spec/run_spec.h"
 #include "core/marathon/state/instance.h"
 
 namespace quorate::marathon {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "core/marathon/state/state.h"
-#include "core/problems/remedies.h"
+#include "core/protocol/problems/remedies.h"
 
 namespace quorate::marathon {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/marathon/spec/run_spec.h"
+#include "core/definitions/spec/run_spec.h"
 #include "core/marathon/state/instance.h"
 
 namespace quorate::marathon {

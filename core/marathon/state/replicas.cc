@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "core/marathon/spec/encoding.h"
+#include "core/definitions/spec/encoding.h"
 
 namespace quorate::marathon {
 

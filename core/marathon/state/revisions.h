@@ -21,7 +21,7 @@
 #include <string>
 #include <vector>
 
-#include "core/marathon/spec/version.h"
+#include "core/definitions/spec/version.h"
 
 namespace quorate::marathon {
 

@@ -6,10 +6,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
-#include "core/auth/secret_name.h"
-#include "core/marathon/spec/networking.h"
+#include "core/definitions/spec/networking.h"
 #include "core/marathon/state/ports.h"
-#include "core/problems/remedies.h"
+#include "core/protocol/problems/remedies.h"
+#include "core/security/auth/secret_name.h"
 
 namespace quorate::marathon {
 

@@ -6,11 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "core/marathon/spec/encoding.h"
-#include "core/marathon/spec/file_mounts.h"
-#include "core/marathon/spec/modes.h"
-#include "core/marathon/spec/named_mounts.h"
-#include "core/marathon/spec/service_policies.h"
+#include "core/definitions/spec/encoding.h"
+#include "core/definitions/spec/file_mounts.h"
+#include "core/definitions/spec/modes.h"
+#include "core/definitions/spec/named_mounts.h"
+#include "core/definitions/spec/service_policies.h"
 
 namespace quorate::marathon {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/marathon/spec/id.h"
+#include "core/definitions/spec/id.h"
 
 namespace quorate::marathon {
 namespace {

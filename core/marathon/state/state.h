@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/marathon/catalog/catalog.h"
+#include "core/definitions/catalog/catalog.h"
 #include "core/marathon/state/agent_table.h"
 #include "core/marathon/state/definition_sizes.h"
 #include "core/marathon/state/deployment.h"
@@ -88,7 +88,7 @@ class State : public DeploymentRecords, public VolumeRecords {
   // The names of the masters' secrets, once the masters have sent them. Not
   // stored.
   std::optional<std::set<std::string>> stored_secrets;
-  // Owned by engine/projects. Each id of catalog.specs() has a tree, and so has
+  // Owned by projects. Each id of catalog.specs() has a tree, and so has
   // each service in a project's versions.
   RevisionTrees revisions;
 

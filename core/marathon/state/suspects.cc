@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "core/marathon/spec/encoding.h"
-#include "core/marathon/spec/named_mounts.h"
-#include "core/marathon/spec/residency.h"
-#include "core/marathon/spec/service_policies.h"
+#include "core/definitions/spec/encoding.h"
+#include "core/definitions/spec/named_mounts.h"
+#include "core/definitions/spec/residency.h"
+#include "core/definitions/spec/service_policies.h"
 #include "core/marathon/state/slots.h"
 #include "core/marathon/state/state.h"
 #include "core/marathon/state/workload.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/marathon/spec/lost_hosts.h"
+#include "core/definitions/spec/lost_hosts.h"
 #include "core/marathon/state/instance_set.h"
 
 namespace quorate::marathon {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/marathon/spec/modes.h"
+#include "core/definitions/spec/modes.h"
 
 namespace quorate::marathon {
 

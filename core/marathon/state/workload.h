@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "core/marathon/spec/run_spec.h"
+#include "core/definitions/spec/run_spec.h"
 #include "core/marathon/state/backoff.h"
 #include "core/marathon/state/instance_set.h"
 #include "core/marathon/state/offer_statistics.h"
@@ -126,6 +126,8 @@ struct Workload {
   // True from the start of that action to the end of the deployment, if the
   // failure of a new instance fails the deployment.
   bool verifying = false;
+
+  // ---- Owned by engine/rules and engine/deployments ----
   // Describes the failure of a new instance that fails the deployment, which
   // ends in the same turn.
   std::string rejection;
@@ -133,6 +135,8 @@ struct Workload {
   std::string rejection_code;
   // The task whose output may explain why the deployment fails in this turn.
   std::optional<TaskFailure> culprit;
+
+  // ---- Owned by engine/deployments ----
   // Set while a deployment with canaries locks this id.
   std::optional<Canary> canary;
 
@@ -165,14 +169,14 @@ struct Workload {
   // Null unless instances wait to be launched. `active` is set if this is.
   std::unique_ptr<QueueEntry> queue;
 
-  // ---- Owned by engine/deployments ----
+  // ---- Owned by engine/rules ----
   std::optional<PinnedImages> pinned_images;
 
   // ---- Owned by engine/instances ----
   // How long the latest instance to pass a readiness check had run by then.
   std::optional<io::Duration> time_to_readiness;
 
-  // ---- Owned by engine/modes ----
+  // ---- Owned by engine/rules ----
   // The latest configuration that has run to its end as a one-shot app, or that
   // a deployment has brought to every agent.
   Version completed_config;
@@ -205,7 +209,7 @@ struct Workload {
   // being restarted for as long as its file has the key `deploy`.
   bool restarts_as_written = false;
 
-  // ---- Owned by engine/verdict ----
+  // ---- Owned by engine/instances ----
   ServiceRecord service_record;
 
   // ---- Owned by engine/instances ----

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/auth/credentials.h"
-#include "core/json/value.h"
-#include "core/rights/accounts/accounts.pb.h"
+#include "core/base/json/value.h"
+#include "core/security/auth/credentials.h"
+#include "core/security/rights/accounts/accounts.pb.h"
 
 namespace quorate::master {
 

@@ -4,11 +4,11 @@
 #include <map>
 #include <set>
 
-#include "core/json/copy.h"
+#include "core/base/json/copy.h"
 #include "core/master/accounts/registry_accounts.h"
 #include "core/master/state/events.h"
-#include "core/rights/accounts/merge.h"
-#include "core/rights/rules.h"
+#include "core/security/rights/accounts/merge.h"
+#include "core/security/rights/rules.h"
 
 namespace quorate::master {
 namespace {

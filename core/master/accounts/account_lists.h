@@ -5,9 +5,9 @@
 
 #include <string>
 
-#include "core/http/message.h"
+#include "core/base/http/message.h"
 #include "core/master/state/context.h"
-#include "core/rights/right.h"
+#include "core/security/rights/right.h"
 
 namespace quorate::master {
 

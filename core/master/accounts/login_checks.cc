@@ -3,13 +3,13 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/client/causes.h"
+#include "core/base/json/copy.h"
 #include "core/flags/text.h"
-#include "core/json/copy.h"
 #include "core/master/agents/agents.h"
-#include "core/master/hosts/host_records.h"
-#include "core/volume_protocol/inquiry/channel.h"
-#include "core/volume_protocol/inquiry/inquiry.pb.h"
+#include "core/master/state/host_records.h"
+#include "core/protocol/client/causes.h"
+#include "core/protocol/volumes/inquiry.pb.h"
+#include "core/protocol/volumes/inquiry_channel.h"
 
 namespace quorate::master {
 namespace {

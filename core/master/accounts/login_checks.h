@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {

@@ -5,8 +5,8 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/registry/records.h"
-#include "core/rights/accounts/merge.h"
+#include "core/coordination/registry/records.h"
+#include "core/security/rights/accounts/merge.h"
 
 namespace quorate::master {
 

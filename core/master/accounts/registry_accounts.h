@@ -13,9 +13,9 @@
 #include <string>
 #include <vector>
 
-#include "core/auth/access_token.h"
-#include "core/registry/registrar.h"
-#include "core/rights/accounts/account_view.h"
+#include "core/coordination/registry/registrar.h"
+#include "core/security/auth/access_token.h"
+#include "core/security/rights/accounts/account_view.h"
 #include "io/environment.h"
 
 namespace quorate::master {

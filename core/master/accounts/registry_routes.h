@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "core/master/accounts/login_checks.h"
-#include "core/master/http/dispatch.h"
+#include "core/master/routing/dispatch.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {

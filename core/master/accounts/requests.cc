@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "absl/strings/strip.h"
-#include "core/auth/security.h"
-#include "core/auth/strict_json.h"
-#include "core/json/writer.h"
-#include "core/master/auth/protected_changes.h"
-#include "core/rights/accounts/account_view.h"
+#include "core/base/json/writer.h"
+#include "core/master/routing/protected_changes.h"
+#include "core/security/auth/security.h"
+#include "core/security/auth/strict_json.h"
+#include "core/security/rights/accounts/account_view.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "core/http/server.h"
-#include "core/json/value.h"
-#include "core/master/http/dispatch.h"
+#include "core/base/http/server.h"
+#include "core/base/json/value.h"
+#include "core/master/routing/dispatch.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "core/master/settings/stored.h"
+#include "core/master/state/host_settings.h"
 #include "core/master/state/limits.h"
 #include "io/status_macros.h"
 

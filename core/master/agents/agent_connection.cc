@@ -4,9 +4,9 @@
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
 #include "absl/hash/hash.h"
-#include "core/api/media.h"
-#include "core/budget/decoded_size.h"
+#include "core/base/budget/decoded_size.h"
 #include "core/master/agents/reservation_limits.h"
+#include "core/protocol/api/media.h"
 
 namespace quorate::master {
 

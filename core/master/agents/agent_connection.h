@@ -19,7 +19,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "core/master/state/context.h"
-#include "core/wire/link.h"
+#include "core/protocol/link/link.h"
 
 namespace quorate::master {
 

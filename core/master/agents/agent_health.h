@@ -8,8 +8,8 @@
 #include <set>
 #include <string>
 
-#include "core/master/agents/rate_limiter.h"
 #include "core/master/state/context.h"
+#include "core/master/state/rate_limiter.h"
 
 namespace quorate::master {
 

@@ -10,7 +10,7 @@
 
 #include "core/master/agents/agent_connection.h"
 #include "core/master/state/context.h"
-#include "core/wire/link.h"
+#include "core/protocol/link/link.h"
 
 namespace quorate::master {
 

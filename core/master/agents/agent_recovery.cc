@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "core/master/settings/stored.h"
+#include "core/master/state/host_settings.h"
 
 namespace quorate::master {
 

@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/base/mutation.h"
-#include "core/master/operations/operations.h"
 #include "core/master/state/events.h"
+#include "core/master/tasks/operations.h"
 
 namespace quorate::master {
 namespace {

@@ -8,13 +8,13 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/master/agents/registration_queue.h"
-#include "core/master/hosts/host_records.h"
-#include "core/master/operations/operations.h"
-#include "core/master/settings/stored.h"
+#include "core/master/state/host_records.h"
+#include "core/master/state/host_settings.h"
 #include "core/master/state/limits.h"
+#include "core/master/tasks/operations.h"
 #include "core/master/tasks/validation.h"
+#include "core/protocol/wire/leader_term.h"
 #include "core/resources/operations.h"
-#include "core/wire/leader_term.h"
 
 namespace quorate::master {
 namespace {

@@ -25,9 +25,9 @@
 #include "core/master/agents/agent_registration.h"
 #include "core/master/agents/agent_removal.h"
 #include "core/master/agents/registration_request.h"
-#include "core/master/frameworks/frameworks.h"
 #include "core/master/offers/offers.h"
 #include "core/master/state/context.h"
+#include "core/master/tasks/frameworks.h"
 #include "core/master/tasks/tasks.h"
 
 namespace quorate::master {

@@ -10,7 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
 #include "core/master/state/events.h"
-#include "core/wire/suspected_agents.h"
+#include "core/protocol/wire/suspected_agents.h"
 
 namespace quorate::master {
 namespace {

@@ -1,6 +1,7 @@
 // Finds silent agents within seconds, for the frameworks that ask for it (see
-// core/wire/suspected_agents.h). A suspected agent is not offered. Nothing else
-// changes: it keeps its tasks, and AgentHealth decides when it is unreachable.
+// core/protocol/wire/suspected_agents.h). A suspected agent is not offered.
+// Nothing else changes: it keeps its tasks, and AgentHealth decides when it is
+// unreachable.
 //
 // Silence is counted in rounds, so a stall of the master adds at most one.
 

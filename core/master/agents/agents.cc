@@ -6,14 +6,14 @@
 #include <optional>
 #include <utility>
 
-#include "core/auth/security.h"
 #include "core/master/agents/reservation_limits.h"
 #include "core/master/auth/checks.h"
-#include "core/master/operations/operations.h"
+#include "core/master/auth/token_publisher.h"
 #include "core/master/state/events.h"
-#include "core/master/tokens/token_publisher.h"
-#include "core/wire/evacuation/evacuation.h"
-#include "core/wire/evacuation/power_off.h"
+#include "core/master/tasks/operations.h"
+#include "core/protocol/wire/evacuation.h"
+#include "core/protocol/wire/power_off.h"
+#include "core/security/auth/security.h"
 
 namespace quorate::master {
 namespace {

@@ -34,12 +34,12 @@
 #include "core/master/agents/agent_removal.h"
 #include "core/master/agents/agent_reregistration.h"
 #include "core/master/agents/registry_gc.h"
-#include "core/master/frameworks/frameworks.h"
 #include "core/master/offers/offers.h"
 #include "core/master/state/agent_listener.h"
 #include "core/master/state/context.h"
+#include "core/master/tasks/frameworks.h"
 #include "core/master/tasks/tasks.h"
-#include "core/wire/link.h"
+#include "core/protocol/link/link.h"
 
 namespace quorate::master {
 

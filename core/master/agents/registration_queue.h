@@ -15,7 +15,7 @@
 #include <list>
 #include <memory>
 
-#include "core/wire/link.h"
+#include "core/protocol/link/link.h"
 #include "io/clock.h"
 
 namespace quorate::master {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/http/testing/fakes.h"
+#include "core/base/http/testing/fakes.h"
 
 namespace quorate::master {
 namespace {

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/master/hosts/host_records.h"
 #include "core/master/state/events.h"
+#include "core/master/state/host_records.h"
 
 namespace quorate::master {
 namespace {

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/auth/security.h"
 #include "core/master/agents/registration_request.h"
+#include "core/security/auth/security.h"
 
 namespace quorate::master {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "core/api/master.pb.h"
-#include "core/auth/http_guard.h"
+#include "core/protocol/api/master.pb.h"
+#include "core/security/auth/http_guard.h"
 
 namespace quorate::master {
 

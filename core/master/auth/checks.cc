@@ -4,10 +4,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/auth/security.h"
 #include "core/master/auth/resource_needs.h"
-#include "core/master/hosts/host_records.h"
 #include "core/master/state/context.h"
+#include "core/master/state/host_records.h"
+#include "core/security/auth/security.h"
 
 namespace quorate::master {
 namespace {

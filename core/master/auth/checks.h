@@ -12,7 +12,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "core/api/mesos.pb.h"
+#include "core/protocol/api/mesos.pb.h"
 
 namespace quorate::master {
 

@@ -4,10 +4,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/auth/perimeter/leader_hosts.h"
-#include "core/json/copy.h"
-#include "core/json/writer.h"
-#include "core/overlay/public_address.h"
+#include "core/base/json/copy.h"
+#include "core/base/json/writer.h"
+#include "core/network/addresses/public_address.h"
+#include "core/security/auth/perimeter/leader_hosts.h"
 
 namespace quorate::master {
 

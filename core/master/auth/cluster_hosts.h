@@ -9,12 +9,12 @@
 #include <string>
 #include <vector>
 
-#include "core/auth/config.h"
-#include "core/auth/perimeter/perimeter.h"
-#include "core/master/http/dispatch.h"
 #include "core/master/leadership/leadership.h"
-#include "core/master/options.h"
-#include "core/problems/problem.h"
+#include "core/master/routing/dispatch.h"
+#include "core/master/state/options.h"
+#include "core/protocol/problems/problem.h"
+#include "core/security/auth/config.h"
+#include "core/security/auth/perimeter/perimeter.h"
 
 namespace quorate::master {
 

@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
-#include "core/api/mesos.pb.h"
-#include "core/auth/http_guard.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "core/security/auth/http_guard.h"
 
 namespace quorate::master {
 

@@ -10,15 +10,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
-#include "core/auth/access_token.h"
-#include "core/auth/view_filter.h"
-#include "core/master/auth/protected_changes.h"
+#include "core/master/auth/token_publisher.h"
+#include "core/master/routing/protected_changes.h"
 #include "core/master/secrets/delivery.h"
 #include "core/master/state/events.h"
-#include "core/master/tokens/token_publisher.h"
-#include "core/rights/accounts/account_view.h"
-#include "core/rights/caller.h"
-#include "core/wire/followers.h"
+#include "core/protocol/wire/followers.h"
+#include "core/security/auth/access_token.h"
+#include "core/security/auth/view_filter.h"
+#include "core/security/rights/accounts/account_view.h"
+#include "core/security/rights/caller.h"
 
 namespace quorate::master {
 namespace {

@@ -1,4 +1,5 @@
-// The master's part in following a Git repository; see core/wire/followers.h.
+// The master's part in following a Git repository; see
+// core/protocol/wire/followers.h.
 
 #ifndef QUORATE_CORE_MASTER_BUILDS_FOLLOWERS_H_
 #define QUORATE_CORE_MASTER_BUILDS_FOLLOWERS_H_
@@ -7,7 +8,7 @@
 #include <string>
 
 #include "core/master/hosts/host_authority.h"
-#include "core/master/http/dispatch.h"
+#include "core/master/routing/dispatch.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {

@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "core/auth/security.h"
-#include "core/json/copy.h"
-#include "core/wire/built_images.h"
+#include "core/base/json/copy.h"
+#include "core/protocol/wire/built_images.h"
+#include "core/security/auth/security.h"
 
 namespace quorate::master {
 namespace {

@@ -17,11 +17,11 @@
 #include <string>
 #include <vector>
 
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "core/master/builds/local_images.h"
 #include "core/master/hosts/host_authority.h"
 #include "core/master/state/context.h"
-#include "core/problems/problem.h"
+#include "core/protocol/problems/problem.h"
 
 namespace quorate::master {
 

@@ -7,15 +7,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/auth/security.h"
-#include "core/json/copy.h"
-#include "core/master/auth/protected_changes.h"
+#include "core/base/json/copy.h"
+#include "core/master/routing/protected_changes.h"
 #include "core/master/secrets/registry_logins.h"
-#include "core/master/settings/stored.h"
-#include "core/rights/accounts/account_view.h"
-#include "core/rights/bounds.h"
-#include "core/rights/caller.h"
-#include "core/wire/built_images.h"
+#include "core/master/state/host_settings.h"
+#include "core/protocol/wire/built_images.h"
+#include "core/security/auth/security.h"
+#include "core/security/rights/accounts/account_view.h"
+#include "core/security/rights/bounds.h"
+#include "core/security/rights/caller.h"
 #include "io/transport/transport.h"
 
 namespace quorate::master {

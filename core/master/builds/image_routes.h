@@ -16,10 +16,10 @@
 #include <string>
 #include <vector>
 
-#include "core/http/proxied_request.h"
+#include "core/base/http/proxied_request.h"
 #include "core/master/builds/image_copies.h"
-#include "core/master/http/dispatch.h"
-#include "core/rights/right.h"
+#include "core/master/routing/dispatch.h"
+#include "core/security/rights/right.h"
 
 namespace quorate::master {
 

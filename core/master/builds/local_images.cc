@@ -9,9 +9,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/crypto/secret.h"
-#include "core/json/value.h"
-#include "core/wire/built_images.h"
+#include "core/base/crypto/secret.h"
+#include "core/base/json/value.h"
+#include "core/protocol/wire/built_images.h"
 #include "io/transport/transport.h"
 
 namespace quorate::master {

@@ -7,7 +7,7 @@
 #include <list>
 #include <utility>
 
-#include "core/http/client.h"
+#include "core/base/http/client.h"
 
 namespace quorate::master {
 

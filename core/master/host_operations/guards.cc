@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "core/client/causes.h"
-#include "core/client/tasks.h"
+#include "core/protocol/client/causes.h"
+#include "core/protocol/client/tasks.h"
 
 namespace quorate::master {
 namespace {

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/client/causes.h"
+#include "core/base/text/text.h"
 #include "core/master/host_operations/guards.h"
 #include "core/master/state/events.h"
-#include "core/text/text.h"
+#include "core/protocol/client/causes.h"
 
 namespace quorate::master {
 namespace {

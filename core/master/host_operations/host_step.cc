@@ -6,14 +6,14 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/client/causes.h"
-#include "core/client/operations.h"
 #include "core/hosts/endpoints.h"
 #include "core/master/host_operations/guards.h"
 #include "core/master/host_operations/operation_store.h"
 #include "core/master/state/spare.h"
-#include "core/problems/remedies.h"
-#include "core/wire/evacuation/evacuation.h"
+#include "core/protocol/client/causes.h"
+#include "core/protocol/client/operations.h"
+#include "core/protocol/problems/remedies.h"
+#include "core/protocol/wire/evacuation.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {

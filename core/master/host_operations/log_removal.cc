@@ -3,9 +3,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/master/settings/stored.h"
-#include "core/registry/records.h"
-#include "core/settings/rollout.h"
+#include "core/coordination/registry/records.h"
+#include "core/hosts/settings/rollout.h"
+#include "core/master/state/host_settings.h"
 
 namespace quorate::master {
 namespace {

@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "core/client/tasks.h"
 #include "core/master/host_operations/guards.h"
 #include "core/master/state/events.h"
 #include "core/master/state/spare.h"
-#include "core/wire/evacuation/evacuation.h"
+#include "core/protocol/client/tasks.h"
+#include "core/protocol/wire/evacuation.h"
 
 namespace quorate::master {
 namespace {

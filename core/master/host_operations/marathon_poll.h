@@ -13,11 +13,11 @@
 #include "absl/status/statusor.h"
 #include "core/master/host_operations/host_operation.pb.h"
 #include "core/master/state/context.h"
-#include "core/wire/evacuation/evacuation.pb.h"
+#include "core/protocol/wire/evacuation.pb.h"
 
 namespace quorate::master {
 
-// Whether the framework speaks core/wire/evacuation.
+// Whether the framework speaks core/protocol/wire.
 bool AnswersEvacuations(const Framework& framework);
 // The ids of all Marathons, including those that are away.
 std::set<std::string> AllMarathons(const Cluster& cluster);

@@ -7,10 +7,10 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "core/client/operations.h"
-#include "core/master/auth/protected_changes.h"
 #include "core/master/host_operations/guards.h"
 #include "core/master/maintenance/drain_report.h"
+#include "core/master/routing/protected_changes.h"
+#include "core/protocol/client/operations.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {

@@ -4,8 +4,8 @@
 #define QUORATE_CORE_MASTER_HOST_OPERATIONS_OPERATION_ROUTES_H_
 
 #include "core/master/host_operations/host_operations.h"
-#include "core/master/http/dispatch.h"
 #include "core/master/maintenance/maintenance.h"
+#include "core/master/routing/dispatch.h"
 
 namespace quorate::master {
 

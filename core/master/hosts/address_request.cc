@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/http/url.h"
-#include "core/json/copy.h"
-#include "core/master/auth/protected_changes.h"
+#include "core/base/http/url.h"
+#include "core/base/json/copy.h"
+#include "core/master/routing/protected_changes.h"
 
 namespace quorate::master {
 namespace {

@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "core/auth/security.h"
 #include "core/hosts/files.h"
-#include "core/master/hosts/host_records.h"
-#include "core/master/options.h"
+#include "core/master/state/host_records.h"
+#include "core/master/state/options.h"
+#include "core/security/auth/security.h"
 
 namespace quorate::master {
 

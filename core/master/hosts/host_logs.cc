@@ -1,7 +1,7 @@
 #include "core/master/hosts/host_logs.h"
 
-#include "core/client/framework_client.h"
-#include "core/master/settings/stored.h"
+#include "core/master/state/host_settings.h"
+#include "core/protocol/client/framework_client.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {

@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "core/auth/security.h"
 #include "core/log/hosts/replica_change.h"
 #include "core/master/hosts/host_authority.h"
 #include "core/master/state/context.h"
+#include "core/security/auth/security.h"
 
 namespace quorate::master {
 

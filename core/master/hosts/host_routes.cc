@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/crypto/secret.h"
-#include "core/json/copy.h"
-#include "core/master/auth/protected_changes.h"
+#include "core/base/crypto/secret.h"
+#include "core/base/json/copy.h"
 #include "core/master/hosts/join_routes.h"
 #include "core/master/hosts/key_rotation.h"
+#include "core/master/routing/protected_changes.h"
 #include "core/master/state/events.h"
 
 namespace quorate::master {

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "core/master/hosts/host_table.h"
-#include "core/master/http/dispatch.h"
+#include "core/master/routing/dispatch.h"
 
 namespace quorate::master {
 

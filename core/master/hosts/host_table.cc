@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/master/changes/change_log.h"
+#include "core/coordination/registry/records.h"
+#include "core/master/routing/change_log.h"
 #include "core/master/state/events.h"
-#include "core/problems/remedies.h"
-#include "core/registry/records.h"
+#include "core/protocol/problems/remedies.h"
 
 namespace quorate::master {
 namespace {

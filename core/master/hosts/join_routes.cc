@@ -5,15 +5,15 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/json/copy.h"
+#include "core/coordination/registry/records.h"
 #include "core/hosts/calls.h"
-#include "core/json/copy.h"
-#include "core/master/auth/protected_changes.h"
+#include "core/hosts/settings/rollout.h"
 #include "core/master/hosts/address_request.h"
-#include "core/master/http/confirmed_read.h"
-#include "core/master/settings/stored.h"
+#include "core/master/routing/confirmed_read.h"
+#include "core/master/routing/protected_changes.h"
 #include "core/master/state/events.h"
-#include "core/registry/records.h"
-#include "core/settings/rollout.h"
+#include "core/master/state/host_settings.h"
 #include "io/transport/transport.h"
 
 namespace quorate::master {

@@ -17,7 +17,7 @@
 #include "core/master/hosts/key_rotation.h"
 #include "core/master/hosts/leader_inquiry.h"
 #include "core/master/hosts/recovery_notice.h"
-#include "core/master/http/dispatch.h"
+#include "core/master/routing/dispatch.h"
 
 namespace quorate::master {
 

@@ -3,8 +3,8 @@
 #ifndef QUORATE_CORE_MASTER_HOSTS_JOIN_SETTINGS_H_
 #define QUORATE_CORE_MASTER_HOSTS_JOIN_SETTINGS_H_
 
-#include "core/auth/config.h"
 #include "core/hosts/pki.h"
+#include "core/security/auth/config.h"
 
 namespace quorate::master {
 

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "core/master/hosts/host_table.h"
-#include "core/master/http/dispatch.h"
-#include "core/problems/problem.h"
+#include "core/master/routing/dispatch.h"
+#include "core/protocol/problems/problem.h"
 
 namespace quorate::master {
 

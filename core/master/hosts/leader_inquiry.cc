@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "core/json/copy.h"
-#include "core/json/writer.h"
+#include "core/base/json/copy.h"
+#include "core/base/json/writer.h"
+#include "core/hosts/setting_values.h"
 #include "core/master/hosts/join_routes.h"
-#include "core/settings/values.h"
-#include "core/wire/leader_header.h"
+#include "core/protocol/wire/leader_header.h"
 
 namespace quorate::master {
 namespace {

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "core/http/client.h"
-#include "core/master/http/dispatch.h"
+#include "core/base/http/client.h"
+#include "core/master/routing/dispatch.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {

@@ -11,11 +11,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "core/auth/key_file.h"
-#include "core/crypto/secret.h"
+#include "core/base/crypto/secret.h"
 #include "core/hosts/endpoints.h"
 #include "core/master/hosts/join_routes.h"
 #include "core/master/state/events.h"
+#include "core/security/auth/key_file.h"
 
 namespace quorate::master {
 namespace {

@@ -17,10 +17,10 @@
 #include <string>
 #include <vector>
 
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "core/log/tool/client.h"
 #include "core/master/hosts/host_logs.h"
-#include "core/master/http/dispatch.h"
+#include "core/master/routing/dispatch.h"
 
 namespace quorate::master {
 

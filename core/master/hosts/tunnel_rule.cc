@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/master/settings/stored.h"
+#include "core/master/state/host_settings.h"
 
 namespace quorate::master {
 namespace {

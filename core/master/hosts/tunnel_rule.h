@@ -1,6 +1,6 @@
-// Decides which tunnels a master opens; see core/http/tunnel.h. Any user may
-// reach the ports of the cluster's own programs, each of which asks for a login
-// again. Only a cluster from `mesos init` is known to ask on all of them.
+// Decides which tunnels a master opens; see core/base/http/tunnel.h. Any user
+// may reach the ports of the cluster's own programs, each of which asks for a
+// login again. Only a cluster from `mesos init` is known to ask on all of them.
 
 #ifndef QUORATE_CORE_MASTER_HOSTS_TUNNEL_RULE_H_
 #define QUORATE_CORE_MASTER_HOSTS_TUNNEL_RULE_H_
@@ -9,8 +9,8 @@
 #include <string>
 #include <utility>
 
-#include "core/auth/http_guard.h"
 #include "core/master/hosts/host_authority.h"
+#include "core/security/auth/http_guard.h"
 
 namespace quorate::master {
 

@@ -2,10 +2,10 @@
 
 #include <utility>
 
-#include "core/master/hosts/agent_attributes.h"
+#include "core/master/state/agent_attributes.h"
 #include "core/master/state/events.h"
-#include "core/wire/agent_list.h"
-#include "core/wire/agent_list.pb.h"
+#include "core/protocol/wire/agent_list.h"
+#include "core/protocol/wire/agent_list.pb.h"
 
 namespace quorate::master {
 namespace {

@@ -4,17 +4,17 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/auth/access_token.h"
-#include "core/crypto/secret.h"
-#include "core/master/auth/protected_changes.h"
-#include "core/master/http/confirmed_read.h"
+#include "core/base/crypto/secret.h"
 #include "core/master/http/framework_metrics.h"
 #include "core/master/http/operator_routes.h"
 #include "core/master/http/process_routes.h"
 #include "core/master/http/state_routes.h"
+#include "core/master/routing/confirmed_read.h"
+#include "core/master/routing/protected_changes.h"
 #include "core/master/state/events.h"
-#include "core/monitoring/monitoring.h"
-#include "core/wire/followers.h"
+#include "core/protocol/monitoring/monitoring.h"
+#include "core/protocol/wire/followers.h"
+#include "core/security/auth/access_token.h"
 
 namespace quorate::master {
 namespace {

@@ -9,14 +9,14 @@
 #include <string>
 #include <vector>
 
-#include "core/files/files.h"
-#include "core/http/router.h"
-#include "core/master/http/dispatch.h"
+#include "core/base/files/files.h"
+#include "core/base/http/router.h"
 #include "core/master/http/operator_api.h"
 #include "core/master/http/proxy.h"
 #include "core/master/http/scheduler_api.h"
 #include "core/master/leadership/leadership_state.h"
 #include "core/master/leadership/quorum_report.h"
+#include "core/master/routing/dispatch.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {

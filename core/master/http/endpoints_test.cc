@@ -4,11 +4,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/api/master.pb.h"
-#include "core/api/media.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "core/master/testing/harness.h"
 #include "core/master/testing/requests.h"
+#include "core/protocol/api/master.pb.h"
+#include "core/protocol/api/media.h"
 #include "core/resources/attributes.h"
 
 namespace quorate::master {

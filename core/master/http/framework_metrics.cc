@@ -6,7 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/http/message.h"
+#include "core/base/http/message.h"
 #include "core/master/state/limits.h"
 
 namespace quorate::master {

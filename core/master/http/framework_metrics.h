@@ -14,10 +14,10 @@
 #include <tuple>
 #include <vector>
 
-#include "core/api/scheduler.pb.h"
 #include "core/master/state/context.h"
 #include "core/master/state/observer.h"
 #include "core/master/state/subscriber.h"
+#include "core/protocol/api/scheduler.pb.h"
 
 namespace quorate::master {
 

@@ -10,9 +10,9 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "core/master/roles/role_views.h"
-#include "core/monitoring/help.h"
-#include "core/monitoring/monitoring.h"
+#include "core/master/offers/role_views.h"
+#include "core/protocol/monitoring/help.h"
+#include "core/protocol/monitoring/monitoring.h"
 
 namespace quorate::master {
 namespace {

@@ -4,14 +4,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/media.h"
-#include "core/auth/view_filter.h"
-#include "core/client/codes.h"
-#include "core/master/http/calls.h"
-#include "core/master/http/confirmed_read.h"
-#include "core/master/roles/role_views.h"
+#include "core/master/offers/role_views.h"
+#include "core/master/routing/calls.h"
+#include "core/master/routing/confirmed_read.h"
 #include "core/master/state/events.h"
 #include "core/master/tasks/validation.h"
+#include "core/protocol/api/media.h"
+#include "core/protocol/client/codes.h"
+#include "core/security/auth/view_filter.h"
 
 namespace quorate::master {
 namespace {

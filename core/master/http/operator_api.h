@@ -6,15 +6,15 @@
 #include <map>
 #include <string>
 
-#include "core/api/master.pb.h"
-#include "core/api/media.h"
-#include "core/files/files.h"
-#include "core/http/server.h"
+#include "core/base/files/files.h"
+#include "core/base/http/server.h"
 #include "core/master/agents/agents.h"
-#include "core/master/frameworks/frameworks.h"
-#include "core/master/http/dispatch.h"
-#include "core/master/roles/role_settings.h"
+#include "core/master/offers/role_settings.h"
+#include "core/master/routing/dispatch.h"
 #include "core/master/state/context.h"
+#include "core/master/tasks/frameworks.h"
+#include "core/protocol/api/master.pb.h"
+#include "core/protocol/api/media.h"
 
 namespace quorate::master {
 

@@ -5,12 +5,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/api/media.h"
-#include "core/auth/view_filter.h"
-#include "core/master/http/calls.h"
-#include "core/master/http/dispatch.h"
 #include "core/master/http/operator_api.h"
-#include "core/master/roles/role_views.h"
+#include "core/master/offers/role_views.h"
+#include "core/master/routing/calls.h"
+#include "core/master/routing/dispatch.h"
+#include "core/protocol/api/media.h"
+#include "core/security/auth/view_filter.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {

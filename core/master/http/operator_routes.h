@@ -5,8 +5,8 @@
 #define QUORATE_CORE_MASTER_HTTP_OPERATOR_ROUTES_H_
 
 #include "absl/status/statusor.h"
-#include "core/api/master.pb.h"
-#include "core/http/message.h"
+#include "core/base/http/message.h"
+#include "core/protocol/api/master.pb.h"
 
 namespace quorate::master {
 

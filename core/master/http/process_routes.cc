@@ -3,12 +3,12 @@
 #include <functional>
 #include <utility>
 
-#include "core/api/master.pb.h"
-#include "core/master/http/calls.h"
-#include "core/master/http/dispatch.h"
 #include "core/master/http/proto_views.h"
 #include "core/master/http/views.h"
+#include "core/master/routing/calls.h"
+#include "core/master/routing/dispatch.h"
 #include "core/master/state/context.h"
+#include "core/protocol/api/master.pb.h"
 
 namespace quorate::master {
 namespace {

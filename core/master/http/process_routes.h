@@ -4,7 +4,7 @@
 #ifndef QUORATE_CORE_MASTER_HTTP_PROCESS_ROUTES_H_
 #define QUORATE_CORE_MASTER_HTTP_PROCESS_ROUTES_H_
 
-#include "core/monitoring/monitoring.h"
+#include "core/protocol/monitoring/monitoring.h"
 
 namespace quorate::master {
 

@@ -4,10 +4,10 @@
 
 #include <string>
 
-#include "core/api/json.h"
-#include "core/build/git_sha.h"
-#include "core/json/writer.h"
+#include "core/base/build/git_sha.h"
+#include "core/base/json/writer.h"
 #include "core/master/snapshot/direct.h"
+#include "core/protocol/api/json.h"
 
 namespace quorate::master {
 namespace {

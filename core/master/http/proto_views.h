@@ -8,8 +8,8 @@
 
 #include <string>
 
-#include "core/api/master.pb.h"
 #include "core/master/state/context.h"
+#include "core/protocol/api/master.pb.h"
 
 namespace quorate::master {
 

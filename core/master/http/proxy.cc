@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/http/proxied_request.h"
+#include "core/base/http/proxied_request.h"
 
 namespace quorate::master {
 namespace {

@@ -22,8 +22,8 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
-#include "core/api/mesos.pb.h"
-#include "core/http/server.h"
+#include "core/base/http/server.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "io/clock.h"
 #include "io/network.h"
 

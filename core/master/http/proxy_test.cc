@@ -10,8 +10,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/http/gzip.h"
-#include "core/http/testing/fakes.h"
+#include "core/base/http/gzip.h"
+#include "core/base/http/testing/fakes.h"
 
 namespace quorate::master {
 namespace {

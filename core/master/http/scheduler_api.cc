@@ -7,10 +7,10 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/api/media.h"
-#include "core/crypto/secret.h"
-#include "core/master/http/calls.h"
+#include "core/base/crypto/secret.h"
+#include "core/coordination/registry/registrar.h"
 #include "core/master/http/framework_metrics.h"
+#include "core/master/routing/calls.h"
 #include "core/master/secrets/registry_logins.h"
 #include "core/master/state/events.h"
 #include "core/master/state/limits.h"
@@ -18,12 +18,12 @@
 #include "core/master/tasks/accept.h"
 #include "core/master/tasks/reconciliation.h"
 #include "core/master/tasks/validation.h"
-#include "core/overlay/names.h"
-#include "core/registry/registrar.h"
-#include "core/volume_protocol/channel.h"
-#include "core/volume_protocol/inquiry/channel.h"
-#include "core/wire/agent_list.h"
-#include "core/wire/leader_term.h"
+#include "core/network/addresses/names.h"
+#include "core/protocol/api/media.h"
+#include "core/protocol/volumes/channel.h"
+#include "core/protocol/volumes/inquiry_channel.h"
+#include "core/protocol/wire/agent_list.h"
+#include "core/protocol/wire/leader_term.h"
 
 namespace quorate::master {
 namespace {

@@ -9,16 +9,16 @@
 #include <string>
 #include <utility>
 
-#include "core/api/local_message.h"
-#include "core/api/scheduler.pb.h"
-#include "core/http/server.h"
-#include "core/master/frameworks/frameworks.h"
+#include "core/base/http/server.h"
 #include "core/master/http/agent_lists.h"
-#include "core/master/http/dispatch.h"
 #include "core/master/offers/offers.h"
+#include "core/master/routing/dispatch.h"
 #include "core/master/state/context.h"
+#include "core/master/tasks/frameworks.h"
 #include "core/master/tasks/tasks.h"
-#include "core/wire/subscribe_attempt.h"
+#include "core/protocol/api/local_message.h"
+#include "core/protocol/api/scheduler.pb.h"
+#include "core/protocol/wire/subscribe_attempt.h"
 
 namespace quorate::master {
 

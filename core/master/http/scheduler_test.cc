@@ -5,11 +5,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
-#include "core/api/json.h"
 #include "core/master/state/limits.h"
 #include "core/master/state/subscriber.h"
 #include "core/master/testing/harness.h"
 #include "core/master/testing/requests.h"
+#include "core/protocol/api/json.h"
 
 namespace quorate::master {
 namespace {

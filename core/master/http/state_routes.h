@@ -4,9 +4,9 @@
 #ifndef QUORATE_CORE_MASTER_HTTP_STATE_ROUTES_H_
 #define QUORATE_CORE_MASTER_HTTP_STATE_ROUTES_H_
 
-#include "core/master/events/event_stream.h"
-#include "core/master/http/dispatch.h"
 #include "core/master/leadership/leadership_state.h"
+#include "core/master/routing/dispatch.h"
+#include "core/master/snapshot/event_stream.h"
 #include "core/master/snapshot/state_reads.h"
 
 namespace quorate::master {

@@ -26,13 +26,13 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/election/cluster_record.h"
-#include "core/election/election.h"
-#include "core/election/group.h"
-#include "core/election/master_names.h"
+#include "core/coordination/election/cluster_record.h"
+#include "core/coordination/election/election.h"
+#include "core/coordination/election/group.h"
+#include "core/coordination/election/master_names.h"
+#include "core/coordination/registry/registrar.h"
 #include "core/master/leadership/leadership_state.h"
 #include "core/master/state/context.h"
-#include "core/registry/registrar.h"
 
 namespace quorate::master {
 

@@ -11,7 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/election/ensemble_session.h"
+#include "core/coordination/election/ensemble_session.h"
 
 namespace quorate::master {
 namespace {

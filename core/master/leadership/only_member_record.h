@@ -13,7 +13,7 @@
 #include <string>
 #include <utility>
 
-#include "core/election/group.h"
+#include "core/coordination/election/group.h"
 #include "core/log/log_node.h"
 #include "io/environment.h"
 

@@ -7,10 +7,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/json/writer.h"
 #include "core/base/version.h"
-#include "core/json/writer.h"
-#include "core/monitoring/certificate_expiry.h"
-#include "core/wire/leader_term.h"
+#include "core/protocol/monitoring/certificate_expiry.h"
+#include "core/protocol/wire/leader_term.h"
 
 namespace quorate::master {
 namespace {

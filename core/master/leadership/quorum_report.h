@@ -13,9 +13,9 @@
 #include <string>
 #include <vector>
 
-#include "core/api/mesos.pb.h"
 #include "core/log/log_node.h"
 #include "core/master/leadership/leadership_state.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "io/clock.h"
 #include "io/transport/transport.h"
 

@@ -5,7 +5,7 @@
 #include <functional>
 
 #include "absl/strings/str_cat.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "core/master/leadership/foreign_agents.h"
 
 namespace quorate::master {

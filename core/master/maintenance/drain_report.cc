@@ -9,11 +9,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/auth/view_filter.h"
-#include "core/json/writer.h"
-#include "core/master/hosts/host_records.h"
+#include "core/base/json/writer.h"
 #include "core/master/maintenance/schedule.h"
 #include "core/master/state/context.h"
+#include "core/master/state/host_records.h"
+#include "core/security/auth/view_filter.h"
 
 namespace quorate::master {
 namespace {

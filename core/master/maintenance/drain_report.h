@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "core/json/writer.h"
-#include "core/registry/registrar.h"
+#include "core/base/json/writer.h"
+#include "core/coordination/registry/registrar.h"
 
 namespace quorate::auth {
 class ViewFilter;

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/client/causes.h"
 #include "core/master/maintenance/machines.h"
 #include "core/master/state/events.h"
+#include "core/protocol/client/causes.h"
 
 namespace quorate::master {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/allocator/allocator.h"
+#include "core/master/allocator/allocator.h"
 #include "core/master/state/events.h"
 
 namespace quorate::master {

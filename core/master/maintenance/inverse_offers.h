@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "core/api/allocator.pb.h"
-#include "core/api/scheduler.pb.h"
 #include "core/master/state/context.h"
+#include "core/protocol/api/allocator.pb.h"
+#include "core/protocol/api/scheduler.pb.h"
 
 namespace quorate::master {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/master/hosts/host_records.h"
+#include "core/master/state/host_records.h"
 
 namespace quorate::master {
 namespace {

@@ -5,14 +5,14 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "core/api/json.h"
-#include "core/auth/view_filter.h"
-#include "core/client/codes.h"
-#include "core/master/http/calls.h"
 #include "core/master/maintenance/drain_report.h"
 #include "core/master/maintenance/drains.h"
 #include "core/master/maintenance/machines.h"
-#include "core/master/operations/replies.h"
+#include "core/master/routing/calls.h"
+#include "core/master/routing/replies.h"
+#include "core/protocol/api/json.h"
+#include "core/protocol/client/codes.h"
+#include "core/security/auth/view_filter.h"
 
 namespace quorate::master {
 namespace {

@@ -8,8 +8,8 @@
 #include <string>
 #include <utility>
 
-#include "core/http/message.h"
-#include "core/json/writer.h"
+#include "core/base/http/message.h"
+#include "core/base/json/writer.h"
 
 namespace quorate::master {
 

@@ -8,7 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/api/json.h"
+#include "core/protocol/api/json.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "core/registry/registry.pb.h"
+#include "core/coordination/registry/registry.pb.h"
 
 namespace quorate::master {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/budget/pattern_budget.h"
+#include "core/base/budget/pattern_budget.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {

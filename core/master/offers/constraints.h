@@ -12,7 +12,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "core/api/scheduler.pb.h"
+#include "core/protocol/api/scheduler.pb.h"
 
 namespace quorate::master {
 

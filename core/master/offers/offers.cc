@@ -8,17 +8,17 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/allocator/allocator.h"
-#include "core/allocator/quota_book.h"
-#include "core/api/local_message.h"
 #include "core/base/logging.h"
 #include "core/base/mutation.h"
-#include "core/master/hosts/agent_attributes.h"
+#include "core/master/allocator/allocator.h"
+#include "core/master/allocator/quota_book.h"
 #include "core/master/offers/constraints.h"
 #include "core/master/offers/whitelist.h"
+#include "core/master/state/agent_attributes.h"
 #include "core/master/state/events.h"
 #include "core/master/state/subscriber.h"
-#include "core/volume_protocol/inquiry/channel.h"
+#include "core/protocol/api/local_message.h"
+#include "core/protocol/volumes/inquiry_channel.h"
 
 namespace quorate::master {
 namespace {

@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "core/allocator/quota.h"
-#include "core/api/scheduler.pb.h"
 #include "core/base/backoff.h"
+#include "core/master/allocator/quota.h"
 #include "core/master/state/context.h"
+#include "core/protocol/api/scheduler.pb.h"
 
 namespace quorate::allocator {
 class Allocator;

@@ -9,8 +9,8 @@
 
 #include "core/master/leadership/quorum_report.h"
 #include "core/master/state/context.h"
-#include "core/problems/problem.h"
-#include "core/problems/problems.pb.h"
+#include "core/protocol/problems/problem.h"
+#include "core/protocol/problems/problems.pb.h"
 
 namespace quorate::master {
 

@@ -6,8 +6,8 @@
 
 #include <string>
 
-#include "core/master/http/dispatch.h"
 #include "core/master/problems/checks.h"
+#include "core/master/routing/dispatch.h"
 
 namespace quorate::master {
 

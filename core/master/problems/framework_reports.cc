@@ -6,14 +6,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "core/base/text/text.h"
 #include "core/flags/values.h"
-#include "core/master/hosts/host_records.h"
 #include "core/master/state/events.h"
+#include "core/master/state/host_records.h"
 #include "core/master/state/spare.h"
 #include "core/master/tasks/validation.h"
-#include "core/problems/report.h"
-#include "core/problems/tracker.h"
-#include "core/text/text.h"
+#include "core/protocol/problems/report.h"
+#include "core/protocol/problems/tracker.h"
 
 namespace quorate::master {
 namespace {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "core/master/state/context.h"
-#include "core/problems/problems.pb.h"
-#include "core/problems/report.h"
+#include "core/protocol/problems/problems.pb.h"
+#include "core/protocol/problems/report.h"
 
 namespace quorate::master {
 

@@ -6,14 +6,14 @@
 #include <utility>
 #include <vector>
 
-#include "core/auth/security.h"
-#include "core/backup/trial.h"
-#include "core/json/value.h"
-#include "core/master/auth/protected_changes.h"
+#include "core/base/json/value.h"
+#include "core/coordination/backup/trial.h"
+#include "core/coordination/registry/records.h"
 #include "core/master/problems/cluster_backups.h"
-#include "core/registry/records.h"
-#include "core/rights/accounts/account_view.h"
-#include "core/rights/caller.h"
+#include "core/master/routing/protected_changes.h"
+#include "core/security/auth/security.h"
+#include "core/security/rights/accounts/account_view.h"
+#include "core/security/rights/caller.h"
 
 namespace quorate::master {
 namespace {

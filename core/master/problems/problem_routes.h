@@ -5,8 +5,8 @@
 
 #include <functional>
 
-#include "core/master/http/dispatch.h"
 #include "core/master/problems/problem_watch.h"
+#include "core/master/routing/dispatch.h"
 
 namespace quorate::master {
 

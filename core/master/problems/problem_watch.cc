@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/coordination/registry/records.h"
 #include "core/master/problems/cluster_backups.h"
-#include "core/problems/report.h"
-#include "core/registry/records.h"
+#include "core/protocol/problems/report.h"
 
 namespace quorate::master {
 namespace {

@@ -15,7 +15,7 @@
 #include "core/master/problems/checks.h"
 #include "core/master/problems/framework_reports.h"
 #include "core/master/problems/webhooks.h"
-#include "core/problems/tracker.h"
+#include "core/protocol/problems/tracker.h"
 
 namespace quorate::master {
 

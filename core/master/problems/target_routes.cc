@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "core/master/problems/problem_routes.h"
-#include "core/monitoring/exposition.h"
+#include "core/protocol/monitoring/exposition.h"
 
 namespace quorate::master {
 namespace {

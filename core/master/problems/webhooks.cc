@@ -8,12 +8,12 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/backup/trial.h"
-#include "core/client/causes.h"
-#include "core/master/changes/change_log.h"
+#include "core/coordination/backup/trial.h"
+#include "core/coordination/registry/records.h"
+#include "core/master/routing/change_log.h"
 #include "core/master/secrets/keyring.h"
 #include "core/master/state/events.h"
-#include "core/registry/records.h"
+#include "core/protocol/client/causes.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {

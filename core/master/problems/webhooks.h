@@ -23,7 +23,7 @@
 
 #include "core/base/backoff.h"
 #include "core/master/problems/checks.h"
-#include "core/problems/formats.h"
+#include "core/protocol/problems/formats.h"
 
 namespace quorate::master {
 

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "core/master/state/context.h"
-#include "core/problems/report.h"
+#include "core/protocol/problems/report.h"
 
 namespace quorate::master {
 

@@ -5,12 +5,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/auth/secret_name.h"
-#include "core/auth/security.h"
 #include "core/master/secrets/deleted.h"
 #include "core/master/secrets/keyring.h"
 #include "core/master/secrets/registry_logins.h"
-#include "core/problems/remedies.h"
+#include "core/protocol/problems/remedies.h"
+#include "core/security/auth/secret_name.h"
+#include "core/security/auth/security.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {

@@ -9,9 +9,9 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/auth/key_file.h"
-#include "core/crypto/secret.h"
+#include "core/base/crypto/secret.h"
 #include "core/master/secrets/deleted.h"
+#include "core/security/auth/key_file.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {

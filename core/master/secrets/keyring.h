@@ -9,9 +9,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/auth/cipher.h"
-#include "core/auth/settings.h"
-#include "core/registry/registry.pb.h"
+#include "core/coordination/registry/registry.pb.h"
+#include "core/security/auth/cipher.h"
+#include "core/security/auth/settings.h"
 #include "io/random.h"
 
 namespace quorate::master {

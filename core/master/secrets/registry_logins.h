@@ -9,7 +9,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "core/master/secrets/keyring.h"
 #include "core/master/state/context.h"
 

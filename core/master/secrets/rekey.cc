@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/master/auth/protected_changes.h"
+#include "core/master/routing/protected_changes.h"
 #include "core/master/secrets/deleted.h"
 #include "core/master/secrets/keyring.h"
 #include "io/status_macros.h"

@@ -6,7 +6,7 @@
 
 #include <vector>
 
-#include "core/http/server.h"
+#include "core/base/http/server.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {

@@ -14,11 +14,11 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "core/master/http/dispatch.h"
+#include "core/master/routing/dispatch.h"
 #include "core/master/secrets/collector.h"
 #include "core/master/secrets/watchers.h"
 #include "core/master/state/context.h"
-#include "core/problems/report.h"
+#include "core/protocol/problems/report.h"
 
 namespace quorate::master {
 

@@ -1,10 +1,10 @@
 #include "core/master/secrets/watchers.h"
 
-#include "core/auth/secret_name.h"
 #include "core/master/secrets/delivery.h"
 #include "core/master/secrets/keyring.h"
 #include "core/master/state/events.h"
-#include "core/wire/secret_names.h"
+#include "core/protocol/wire/secret_names.h"
+#include "core/security/auth/secret_name.h"
 
 namespace quorate::master {
 

@@ -3,12 +3,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/json.h"
-#include "core/build/git_sha.h"
-#include "core/build/release.h"
-#include "core/json/writer.h"
+#include "core/base/build/git_sha.h"
+#include "core/base/build/release.h"
+#include "core/base/json/writer.h"
 #include "core/master/snapshot/encoders.h"
 #include "core/master/state/events.h"
+#include "core/protocol/api/json.h"
 #include "core/resources/attributes.h"
 
 namespace quorate::master::classic {

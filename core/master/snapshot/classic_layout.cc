@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
 #include "core/master/snapshot/encoders.h"
 #include "core/master/snapshot/layout.h"
 

@@ -9,10 +9,10 @@
 #include <optional>
 #include <string>
 
-#include "core/api/master.pb.h"
-#include "core/auth/view_filter.h"
 #include "core/master/snapshot/records.h"
 #include "core/master/state/context.h"
+#include "core/protocol/api/master.pb.h"
+#include "core/security/auth/view_filter.h"
 
 namespace quorate::master {
 

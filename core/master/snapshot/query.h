@@ -7,9 +7,9 @@
 #include <optional>
 #include <string>
 
-#include "core/api/mesos.pb.h"
-#include "core/auth/view_filter.h"
 #include "core/master/snapshot/records.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "core/security/auth/view_filter.h"
 
 namespace quorate::master {
 

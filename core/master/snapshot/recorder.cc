@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <vector>
 
-#include "core/api/local_message.h"
-#include "core/auth/view_filter.h"
 #include "core/master/snapshot/encoders.h"
+#include "core/protocol/api/local_message.h"
+#include "core/security/auth/view_filter.h"
 
 namespace quorate::master {
 namespace {

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/api/master.pb.h"
 #include "core/master/snapshot/budget.h"
+#include "core/protocol/api/master.pb.h"
 #include "core/resources/resources.h"
 
 namespace quorate::master {

@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
-#include "core/api/media.h"
-#include "core/http/gzip.h"
+#include "core/base/http/gzip.h"
 #include "core/master/snapshot/direct.h"
 #include "core/master/snapshot/layout.h"
 #include "core/master/snapshot/record_cache.h"
+#include "core/protocol/api/media.h"
 
 namespace quorate::master {
 namespace {

@@ -18,7 +18,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/http/server.h"
+#include "core/base/http/server.h"
 #include "core/master/snapshot/budget.h"
 #include "core/master/snapshot/query.h"
 #include "core/master/state/context.h"

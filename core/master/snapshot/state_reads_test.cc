@@ -9,15 +9,15 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/auth/acls.h"
-#include "core/http/recordio.h"
-#include "core/json/value.h"
-#include "core/master/events/event_stream.h"
+#include "core/base/http/recordio.h"
+#include "core/base/json/value.h"
 #include "core/master/http/views.h"
+#include "core/master/snapshot/event_stream.h"
 #include "core/master/snapshot/record_cache.h"
 #include "core/master/snapshot/testing/slow_client.h"
 #include "core/master/state/subscriber.h"
 #include "core/master/testing/harness.h"
+#include "core/security/auth/acls.h"
 
 namespace quorate::master {
 namespace {

@@ -1,10 +1,10 @@
 #include <algorithm>
 
-#include "core/api/json.h"
-#include "core/api/media.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
 #include "core/master/snapshot/encoders.h"
 #include "core/master/state/events.h"
+#include "core/protocol/api/json.h"
+#include "core/protocol/api/media.h"
 
 namespace quorate::master::v1 {
 namespace {

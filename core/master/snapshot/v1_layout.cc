@@ -5,10 +5,10 @@
 #include <chrono>
 #include <utility>
 
-#include "core/api/media.h"
 #include "core/master/snapshot/encoders.h"
 #include "core/master/snapshot/layout.h"
 #include "core/master/state/limits.h"
+#include "core/protocol/api/media.h"
 
 namespace quorate::master {
 namespace {

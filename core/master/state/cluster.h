@@ -22,13 +22,13 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
-#include "core/allocator/holdings.h"
-#include "core/api/mesos.pb.h"
-#include "core/api/task_state.h"
+#include "core/master/allocator/holdings.h"
 #include "core/master/state/observer.h"
 #include "core/master/state/packed_task.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "core/protocol/api/task_state.h"
+#include "core/protocol/wire/agent.pb.h"
 #include "core/resources/resources.h"
-#include "core/wire/agent.pb.h"
 #include "io/clock.h"
 #include "io/network.h"
 

@@ -10,14 +10,14 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/api/mesos.pb.h"
+#include "core/base/metrics/metrics.h"
 #include "core/base/queue_size.h"
 #include "core/base/version.h"
-#include "core/master/options.h"
+#include "core/coordination/registry/registrar.h"
 #include "core/master/state/cluster.h"
-#include "core/metrics/metrics.h"
-#include "core/registry/registrar.h"
-#include "core/wire/agent.pb.h"
+#include "core/master/state/options.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "core/protocol/wire/agent.pb.h"
 #include "io/environment.h"
 
 namespace quorate::auth {

@@ -7,9 +7,9 @@
 #include <optional>
 #include <string>
 
-#include "core/api/mesos.pb.h"
-#include "core/api/scheduler.pb.h"
 #include "core/master/state/context.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "core/protocol/api/scheduler.pb.h"
 
 namespace quorate::master {
 

@@ -1,5 +1,5 @@
 // Limits on what the master accepts from outside. HTTP bodies and link frames
-// are bounded earlier, in core/http and core/wire.
+// are bounded earlier, in core/base/http and core/protocol/wire.
 
 #ifndef QUORATE_CORE_MASTER_STATE_LIMITS_H_
 #define QUORATE_CORE_MASTER_STATE_LIMITS_H_

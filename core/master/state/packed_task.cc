@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "core/api/local_message.h"
+#include "core/protocol/api/local_message.h"
 
 namespace quorate::master {
 

@@ -12,7 +12,7 @@
 #include <memory>
 #include <string>
 
-#include "core/api/mesos.pb.h"
+#include "core/protocol/api/mesos.pb.h"
 
 namespace quorate::master {
 

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/api/scheduler.pb.h"
+#include "core/base/http/recordio.h"
 #include "core/base/mutation.h"
-#include "core/http/recordio.h"
 #include "core/master/state/limits.h"
+#include "core/protocol/api/scheduler.pb.h"
 
 namespace quorate::master {
 

@@ -12,8 +12,8 @@
 #include <string>
 #include <utility>
 
-#include "core/api/media.h"
-#include "core/http/server.h"
+#include "core/base/http/server.h"
+#include "core/protocol/api/media.h"
 #include "io/clock.h"
 
 namespace mesos::v1::scheduler {

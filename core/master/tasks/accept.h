@@ -3,10 +3,10 @@
 #ifndef QUORATE_CORE_MASTER_TASKS_ACCEPT_H_
 #define QUORATE_CORE_MASTER_TASKS_ACCEPT_H_
 
-#include "core/api/scheduler.pb.h"
 #include "core/master/offers/offers.h"
 #include "core/master/state/context.h"
 #include "core/master/tasks/tasks.h"
+#include "core/protocol/api/scheduler.pb.h"
 
 namespace quorate::master {
 

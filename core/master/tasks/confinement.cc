@@ -2,11 +2,11 @@
 
 #include <string>
 
-#include "core/auth/view_filter.h"
-#include "core/launch_spec/confinement.h"
-#include "core/overlay/names.h"
-#include "core/rights/accounts/account_view.h"
-#include "core/rights/rules.h"
+#include "core/network/addresses/names.h"
+#include "core/protocol/launch_spec/confinement.h"
+#include "core/security/auth/view_filter.h"
+#include "core/security/rights/accounts/account_view.h"
+#include "core/security/rights/rules.h"
 
 namespace quorate::master {
 namespace {

@@ -4,11 +4,11 @@
 #include <utility>
 #include <vector>
 
-#include "core/api/local_message.h"
 #include "core/master/state/events.h"
 #include "core/master/state/subscriber.h"
-#include "core/wire/pending_end.h"
-#include "core/wire/suspected_agents.h"
+#include "core/protocol/api/local_message.h"
+#include "core/protocol/wire/pending_end.h"
+#include "core/protocol/wire/suspected_agents.h"
 
 namespace quorate::master {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <string>
 
-#include "core/api/scheduler.pb.h"
 #include "core/master/state/context.h"
+#include "core/protocol/api/scheduler.pb.h"
 
 namespace quorate::master {
 
@@ -30,7 +30,8 @@ void ReconcileOperations(
     const mesos::v1::scheduler::Call::ReconcileOperations& call);
 
 // Reports the tasks of an agent that a new master has waited for, to the
-// frameworks that may have forgotten them (core/wire/suspected_agents.h).
+// frameworks that may have forgotten them
+// (core/protocol/wire/suspected_agents.h).
 void ReportRecoveredTasks(Context& context, const Agent& agent);
 
 }  // namespace quorate::master

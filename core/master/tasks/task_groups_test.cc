@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "core/api/media.h"
 #include "core/master/testing/harness.h"
+#include "core/protocol/api/media.h"
 #include "core/resources/resources.h"
 
 namespace quorate::master {

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/local_message.h"
 #include "core/base/logging.h"
 #include "core/base/mutation.h"
 #include "core/master/secrets/delivery.h"
@@ -14,9 +13,10 @@
 #include "core/master/state/limits.h"
 #include "core/master/tasks/confinement.h"
 #include "core/master/tasks/reconciliation.h"
+#include "core/protocol/api/local_message.h"
+#include "core/protocol/wire/leader_term.h"
+#include "core/protocol/wire/pending_end.h"
 #include "core/resources/roles.h"
-#include "core/wire/leader_term.h"
-#include "core/wire/pending_end.h"
 
 namespace quorate::master {
 namespace {

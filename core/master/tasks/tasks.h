@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/api/scheduler.pb.h"
 #include "core/master/state/context.h"
 #include "core/master/tasks/validation.h"
+#include "core/protocol/api/scheduler.pb.h"
 
 namespace quorate::master {
 

@@ -4,9 +4,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/api/json.h"
 #include "core/master/state/limits.h"
 #include "core/master/testing/harness.h"
+#include "core/protocol/api/json.h"
 
 namespace quorate::master {
 namespace {

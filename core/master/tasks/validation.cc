@@ -8,10 +8,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/api/master.pb.h"
-#include "core/api/scheduler.pb.h"
-#include "core/api/task_validation.h"
 #include "core/master/state/limits.h"
+#include "core/protocol/api/master.pb.h"
+#include "core/protocol/api/scheduler.pb.h"
+#include "core/protocol/api/task_validation.h"
 #include "core/resources/operations.h"
 #include "core/resources/roles.h"
 #include "io/status_macros.h"

@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "core/wire/agent.pb.h"
-#include "core/wire/link.h"
+#include "core/protocol/link/link.h"
+#include "core/protocol/wire/agent.pb.h"
 #include "io/environment.h"
 
 namespace quorate::master::testing {

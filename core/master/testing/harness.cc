@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/media.h"
-#include "core/http/recordio.h"
+#include "core/base/http/recordio.h"
 #include "core/master/http/master_metrics.h"
-#include "core/master/operations/operation_api.h"
-#include "core/master/why/why.h"
+#include "core/master/offers/why.h"
+#include "core/master/tasks/operation_api.h"
+#include "core/protocol/api/media.h"
 
 namespace quorate::master::testing {
 namespace {

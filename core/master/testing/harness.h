@@ -20,24 +20,24 @@
 #include <utility>
 #include <vector>
 
-#include "core/api/scheduler.pb.h"
-#include "core/files/files.h"
-#include "core/http/testing/fakes.h"
+#include "core/base/files/files.h"
+#include "core/base/http/testing/fakes.h"
 #include "core/log/log_node.h"
 #include "core/master/agents/agents.h"
-#include "core/master/frameworks/frameworks.h"
 #include "core/master/http/endpoints.h"
 #include "core/master/http/operator_api.h"
 #include "core/master/http/scheduler_api.h"
 #include "core/master/leadership/leadership_state.h"
 #include "core/master/maintenance/maintenance.h"
 #include "core/master/offers/offers.h"
-#include "core/master/operations/operations.h"
-#include "core/master/roles/role_settings.h"
+#include "core/master/offers/role_settings.h"
 #include "core/master/state/context.h"
+#include "core/master/tasks/frameworks.h"
+#include "core/master/tasks/operations.h"
 #include "core/master/tasks/tasks.h"
 #include "core/master/testing/fake_agent.h"
-#include "core/wire/link.h"
+#include "core/protocol/api/scheduler.pb.h"
+#include "core/protocol/link/link.h"
 
 namespace quorate::master::testing {
 

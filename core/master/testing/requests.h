@@ -9,8 +9,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "core/api/json.h"
 #include "core/master/testing/harness.h"
+#include "core/protocol/api/json.h"
 
 namespace quorate::master::testing {
 

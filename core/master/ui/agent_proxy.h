@@ -15,7 +15,7 @@
 #include <memory>
 
 #include "absl/strings/string_view.h"
-#include "core/http/server.h"
+#include "core/base/http/server.h"
 #include "io/clock.h"
 #include "io/network.h"
 

@@ -6,18 +6,18 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/auth/security.h"
-#include "core/json/value.h"
-#include "core/master/http/dispatch.h"
+#include "core/base/json/value.h"
+#include "core/base/web/change_stream.h"
+#include "core/base/web/site.h"
+#include "core/master/auth/token_publisher.h"
+#include "core/master/routing/dispatch.h"
 #include "core/master/state/context.h"
-#include "core/master/tokens/token_publisher.h"
 #include "core/master/ui/agent_proxy.h"
 #include "core/master/ui/framework_proxy.h"
 #include "core/master/ui/queries.h"
 #include "core/master/ui/usage.h"
 #include "core/master/ui/views.h"
-#include "core/web/change_stream.h"
-#include "core/web/site.h"
+#include "core/security/auth/security.h"
 
 namespace quorate::master::ui {
 namespace {

@@ -14,7 +14,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/http/server.h"
+#include "core/base/http/server.h"
 
 namespace quorate::master {
 class Dispatch;

@@ -10,11 +10,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/auth/acls.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "core/master/testing/harness.h"
 #include "core/master/ui/queries.h"
 #include "core/master/ui/usage.h"
+#include "core/security/auth/acls.h"
 
 namespace quorate::master::ui {
 namespace {

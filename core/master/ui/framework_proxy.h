@@ -23,9 +23,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/auth/config.h"
-#include "core/http/server.h"
-#include "core/http/url.h"
+#include "core/base/http/server.h"
+#include "core/base/http/url.h"
+#include "core/security/auth/config.h"
 #include "io/clock.h"
 #include "io/network.h"
 

@@ -9,7 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/http/testing/fakes.h"
+#include "core/base/http/testing/fakes.h"
 
 namespace quorate::master::ui {
 namespace {

@@ -17,9 +17,9 @@
 #include <optional>
 #include <tuple>
 
-#include "core/auth/view_filter.h"
-#include "core/http/server.h"
+#include "core/base/http/server.h"
 #include "core/master/ui/snapshot.h"
+#include "core/security/auth/view_filter.h"
 #include "io/clock.h"
 
 namespace quorate::master::ui {

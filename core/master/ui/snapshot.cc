@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/allocator/scalar_vector.h"
+#include "core/master/allocator/scalar_vector.h"
 #include "core/master/state/context.h"
 #include "core/master/state/events.h"
 #include "core/master/ui/views.h"

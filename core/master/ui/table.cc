@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
 #include "io/status_macros.h"
 
 namespace quorate::master::ui {

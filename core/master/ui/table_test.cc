@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 
 namespace quorate::master::ui {
 namespace {

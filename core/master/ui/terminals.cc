@@ -14,14 +14,14 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/api/nested_calls.h"
-#include "core/auth/security.h"
-#include "core/exec/exec_client.h"
-#include "core/json/value.h"
-#include "core/json/writer.h"
-#include "core/master/tokens/ticket_routes.h"
-#include "core/master/tokens/token_publisher.h"
+#include "core/base/json/value.h"
+#include "core/base/json/writer.h"
+#include "core/master/auth/ticket_routes.h"
+#include "core/master/auth/token_publisher.h"
 #include "core/master/ui/views.h"
+#include "core/protocol/api/nested_calls.h"
+#include "core/protocol/exec/exec_client.h"
+#include "core/security/auth/security.h"
 
 namespace quorate::master::ui {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
 #include "core/master/state/context.h"
 #include "core/master/ui/views.h"
 

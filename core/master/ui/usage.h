@@ -9,7 +9,7 @@
 #include <deque>
 #include <string>
 
-#include "core/allocator/scalar_vector.h"
+#include "core/master/allocator/scalar_vector.h"
 #include "io/clock.h"
 
 namespace quorate::master {

@@ -2,11 +2,11 @@
 
 #include <utility>
 
-#include "core/api/json.h"
-#include "core/auth/view_filter.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
 #include "core/master/state/context.h"
+#include "core/protocol/api/json.h"
 #include "core/resources/attributes.h"
+#include "core/security/auth/view_filter.h"
 
 namespace quorate::master::ui {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/http/message.h"
+#include "core/base/http/message.h"
 
 namespace quorate::master {
 struct Agent;

@@ -12,17 +12,17 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/api/mesos.pb.h"
-#include "core/election/master_url.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
+#include "core/coordination/election/master_url.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "core/resources/attributes.h"
-#include "core/resources/domain/domain.h"
+#include "core/resources/domain.h"
 #include "core/resources/resource_flag.h"
 #include "core/resources/roles.h"
 #include "io/status_macros.h"
 #include "prod/containers/cgroups/host_reserve.h"
 #include "prod/options/mesos_flags.h"
-#include "prod/system/linux_system.h"
+#include "prod/platform/system/linux_system.h"
 
 namespace quorate::options {
 namespace {

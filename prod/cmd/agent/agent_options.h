@@ -11,7 +11,7 @@
 #include "core/agent/agent.h"
 #include "core/flags/flags.h"
 #include "prod/options/common.h"
-#include "prod/security/flags.h"
+#include "prod/platform/security/flags.h"
 
 namespace quorate::options {
 

@@ -2,12 +2,12 @@
 
 #include <memory>
 
-#include "core/agent/gpus/gpu_step.h"
-#include "core/cli/definitions/yaml_reader.h"
+#include "core/agent/oci/gpu_step.h"
+#include "core/base/yaml/yaml_reader.h"
 #include "core/flags/text.h"
 #include "core/resources/resources.h"
 #include "io/status_macros.h"
-#include "prod/disk/disk.h"
+#include "prod/platform/disk/disk.h"
 
 namespace quorate::options {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "core/agent/containerizer/privileges.h"
 #include "core/agent/containerizer/requirements.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "io/status_macros.h"
 #include "prod/cmd/agent/isolators.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "core/agent/options.h"
+#include "core/agent/state/options.h"
 #include "core/flags/flags.h"
 #include "io/isolation.h"
 #include "prod/containers/containers.h"

@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "core/agent/agent.h"
-#include "core/agent/work_dir/work_dir.h"
+#include "core/protocol/work_dir/work_dir.h"
 #include "prod/cmd/agent/agent_options.h"
 #include "prod/cmd/agent/gpu_flags.h"
 #include "prod/cmd/agent/isolation_flags.h"
@@ -15,14 +15,14 @@
 #include "prod/containers/permissions/permission_step.h"
 #include "prod/containers/stdio/pipe_stdio.h"
 #include "prod/containers/volumes/mount_disk_step.h"
-#include "prod/disk/disk.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
-#include "prod/options/v0_flags.h"
+#include "prod/options/v0/v0_flags.h"
+#include "prod/platform/disk/disk.h"
+#include "prod/platform/runtime/systemd.h"
+#include "prod/platform/security/secret_files.h"
+#include "prod/platform/tls/flags.h"
 #include "prod/program.h"
-#include "prod/runtime/systemd.h"
-#include "prod/security/secret_files.h"
-#include "prod/tls/flags.h"
 
 namespace quorate {
 namespace {

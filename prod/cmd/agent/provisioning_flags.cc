@@ -17,12 +17,12 @@
 #include "absl/strings/strip.h"
 #include "core/agent/images/credentials.h"
 #include "core/agent/images/reference.h"
-#include "core/agent/launch_steps/steps.h"
 #include "core/agent/networks/default_dns.h"
 #include "core/agent/oci/architecture.h"
 #include "core/agent/overlay/overlay_member.h"
+#include "core/agent/steps.h"
+#include "core/base/json/value.h"
 #include "core/flags/text.h"
-#include "core/json/value.h"
 #include "io/status_macros.h"
 #include "prod/containers/containers.h"
 #include "prod/containers/fetcher/process_fetcher.h"
@@ -31,7 +31,7 @@
 #include "prod/containers/networks/linux_host_network.h"
 #include "prod/containers/runc/runc.h"
 #include "prod/containers/volumes/posix_volumes.h"
-#include "prod/disk/disk.h"
+#include "prod/platform/disk/disk.h"
 
 namespace quorate::options {
 namespace {

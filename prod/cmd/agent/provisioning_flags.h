@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/agent/launch_steps/options.h"
-#include "core/agent/options.h"
+#include "core/agent/state/options.h"
 #include "core/flags/flags.h"
 #include "prod/containers/runc/runc.h"
 #include "prod/event_loop.h"

@@ -4,7 +4,7 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
-#include "core/launch_spec/log_parameters.h"
+#include "core/protocol/launch_spec/log_parameters.h"
 
 namespace quorate::options {
 namespace {

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "core/agent/options.h"
+#include "core/agent/state/options.h"
 #include "core/flags/flags.h"
 
 namespace quorate::options {

@@ -2,10 +2,10 @@
 
 #include "core/chronos/chronos.h"
 
-#include "core/framework_host/framework_host.h"
-#include "core/web/site.h"
+#include "core/base/web/site.h"
+#include "core/framework/host/framework_host.h"
 #include "prod/cmd/chronos/chronos_flags.h"
-#include "prod/framework_host/framework_main.h"
+#include "prod/cmd/framework_host/framework_main.h"
 #include "prod/web/bundles.h"
 
 int main(int argc, char** argv) {

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "core/chronos/options.h"
+#include "core/chronos/job/options.h"
 #include "core/flags/flags.h"
 
 namespace quorate::prod {

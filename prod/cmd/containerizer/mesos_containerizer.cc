@@ -1,5 +1,5 @@
 // mesos-containerizer: the supervisor of one container. See
-// prod/runtime/supervision.h for its interface.
+// prod/platform/process/supervision.h for its interface.
 //
 // One runs for every container, so it loads no C++ library and no logging.
 
@@ -25,9 +25,9 @@
 #include "prod/cmd/containerizer/kept_mounts.h"
 #include "prod/cmd/containerizer/log_pipes.h"
 #include "prod/cmd/containerizer/serve_forks.h"
-#include "prod/runtime/fork_request.h"
-#include "prod/runtime/helper_version.h"
-#include "prod/runtime/supervision.h"
+#include "prod/platform/process/fork_request.h"
+#include "prod/platform/process/supervision.h"
+#include "prod/platform/runtime/helper_version.h"
 
 namespace quorate::prod {
 namespace {

@@ -11,7 +11,7 @@
 #include <cstring>
 #include <vector>
 
-#include "prod/runtime/fork_request.h"
+#include "prod/platform/process/fork_request.h"
 
 namespace quorate::prod {
 namespace {

@@ -1,9 +1,9 @@
-// The process of a ForkServer (prod/runtime/fork_server.h).
+// The process of a ForkServer (prod/platform/process/fork_server.h).
 
 #ifndef QUORATE_PROD_CMD_CONTAINERIZER_SERVE_FORKS_H_
 #define QUORATE_PROD_CMD_CONTAINERIZER_SERVE_FORKS_H_
 
-#include "prod/runtime/fork_plan.h"
+#include "prod/platform/process/fork_plan.h"
 
 namespace quorate::prod {
 

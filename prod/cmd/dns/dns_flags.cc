@@ -11,8 +11,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/dns/zone.h"
-#include "core/http/url.h"
+#include "core/base/http/url.h"
+#include "core/network/dns/zone.h"
 #include "io/status_macros.h"
 
 namespace quorate::prod {

@@ -7,10 +7,10 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "core/dns/settings.h"
 #include "core/flags/flags.h"
+#include "core/network/dns/settings.h"
 #include "io/environment.h"
-#include "prod/bridge/flags.h"
+#include "prod/cmd/bridge/flags.h"
 
 namespace quorate::prod {
 

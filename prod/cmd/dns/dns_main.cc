@@ -7,17 +7,17 @@
 #include <optional>
 #include <string>
 
+#include "core/base/http/url.h"
 #include "core/base/version.h"
-#include "core/dns/publisher.h"
-#include "core/http/url.h"
-#include "prod/bridge/marathon_link.h"
-#include "prod/bridge/metrics_port.h"
-#include "prod/bridge/process.h"
+#include "core/network/dns/publisher.h"
+#include "prod/cmd/bridge/marathon_link.h"
+#include "prod/cmd/bridge/metrics_port.h"
+#include "prod/cmd/bridge/process.h"
 #include "prod/cmd/dns/dns_flags.h"
 #include "prod/cmd/dns/managed_unbound.h"
 #include "prod/environment.h"
+#include "prod/platform/runtime/systemd.h"
 #include "prod/program.h"
-#include "prod/runtime/systemd.h"
 
 namespace quorate::prod {
 namespace {

@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
-#include "core/dns/publisher.h"
-#include "core/dns/settings.h"
+#include "core/network/dns/publisher.h"
+#include "core/network/dns/settings.h"
 #include "io/environment.h"
 #include "io/job.h"
 #include "prod/cmd/haproxy/master_process.h"

@@ -9,7 +9,7 @@
 #include "io/status_macros.h"
 #include "prod/options/common.h"
 #include "prod/options/mesos_flags.h"
-#include "prod/security/secret_files.h"
+#include "prod/platform/security/secret_files.h"
 
 namespace quorate::options {
 namespace {

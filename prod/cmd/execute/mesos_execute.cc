@@ -7,8 +7,8 @@
 #include "prod/cmd/execute/execute_options.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
+#include "prod/platform/tls/flags.h"
 #include "prod/program.h"
-#include "prod/tls/flags.h"
 
 int main(int argc, char** argv) {
   using namespace quorate;

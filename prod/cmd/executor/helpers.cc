@@ -12,18 +12,18 @@
 #include <system_error>
 
 #include "absl/strings/numbers.h"
-#include "core/executor/checks/probe.h"
-#include "core/executor/stand_in.h"
+#include "core/framework/executor/probe.h"
+#include "core/framework/executor/stand_in.h"
 #include "io/environment.h"
 #include "prod/containers/stdio/log_daemon.h"
 #include "prod/containers/stdio/log_forwarder.h"
 #include "prod/containers/stdio/log_relay.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
-#include "prod/network/network.h"
+#include "prod/platform/network/network.h"
+#include "prod/platform/runtime/descriptors.h"
+#include "prod/platform/runtime/posix.h"
 #include "prod/program.h"
-#include "prod/runtime/descriptors.h"
-#include "prod/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {

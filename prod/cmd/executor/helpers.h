@@ -23,7 +23,7 @@ int RelayMain(const std::vector<std::string>& arguments);
 
 // `mesos-executor stand-in WORK_DIR RUNTIME_DIR` waits for the end of its
 // standard input, a pipe, and then stands in for the agent with those
-// directories (core/executor/stand_in.h).
+// directories (core/framework/executor/stand_in.h).
 int StandInMain(const std::vector<std::string>& arguments);
 
 }  // namespace quorate::prod

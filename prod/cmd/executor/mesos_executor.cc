@@ -9,14 +9,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/executor/command_executor.h"
-#include "core/executor/task_records.h"
+#include "core/framework/executor/command_executor.h"
+#include "core/framework/executor/task_records.h"
 #include "prod/cmd/executor/helpers.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
+#include "prod/platform/runtime/helper_version.h"
+#include "prod/platform/tls/options.h"
 #include "prod/program.h"
-#include "prod/runtime/helper_version.h"
-#include "prod/tls/options.h"
 
 int main(int argc, char** argv) {
   if (quorate::prod::PrintVersionIfAsked("mesos-executor", argc, argv))

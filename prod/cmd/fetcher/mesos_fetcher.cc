@@ -6,9 +6,9 @@
 #include <iostream>
 
 #include "io/status_macros.h"
-#include "prod/containers/fetcher/fetch.h"
+#include "prod/containers/fetcher/program/fetch.h"
 #include "prod/containers/tools/files.h"
-#include "prod/runtime/helper_version.h"
+#include "prod/platform/runtime/helper_version.h"
 
 namespace quorate::prod {
 namespace {

@@ -13,9 +13,9 @@
 #include <string>
 #include <vector>
 
-#include "core/discovery/watcher.h"
-#include "core/haproxy/reporter.h"
-#include "core/haproxy/settings.h"
+#include "core/network/discovery/watcher.h"
+#include "core/network/haproxy/reporter.h"
+#include "core/network/haproxy/settings.h"
 #include "io/environment.h"
 
 namespace quorate::prod {

@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/auth/config.h"
 #include "core/flags/flags.h"
-#include "core/haproxy/config.h"
-#include "core/haproxy/settings.h"
-#include "prod/bridge/flags.h"
+#include "core/network/haproxy/config.h"
+#include "core/network/haproxy/settings.h"
+#include "core/security/auth/config.h"
+#include "prod/cmd/bridge/flags.h"
 
 namespace quorate::prod {
 

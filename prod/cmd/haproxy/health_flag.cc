@@ -8,7 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/haproxy/health.h"
+#include "core/network/haproxy/health.h"
 
 namespace quorate::prod {
 namespace {

@@ -1,5 +1,5 @@
 // Keeps the answer of HAProxy's health URL up to date, and ends the sessions of
-// dead servers (core/haproxy/health.h).
+// dead servers (core/network/haproxy/health.h).
 
 #ifndef QUORATE_PROD_CMD_HAPROXY_HEALTH_FLAG_H_
 #define QUORATE_PROD_CMD_HAPROXY_HEALTH_FLAG_H_
@@ -11,7 +11,7 @@
 #include <string>
 #include <utility>
 
-#include "core/haproxy/health.h"
+#include "core/network/haproxy/health.h"
 #include "prod/cmd/haproxy/managed_haproxy.h"
 #include "prod/cmd/haproxy/master_socket.h"
 

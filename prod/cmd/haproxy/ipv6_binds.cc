@@ -13,8 +13,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/haproxy/config.h"
-#include "prod/runtime/posix.h"
+#include "core/network/haproxy/config.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {

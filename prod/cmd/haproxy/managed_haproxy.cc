@@ -15,8 +15,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/haproxy/config.h"
-#include "core/haproxy/health.h"
+#include "core/network/haproxy/config.h"
+#include "core/network/haproxy/health.h"
 #include "io/status_macros.h"
 #include "prod/cmd/haproxy/ipv6_binds.h"
 

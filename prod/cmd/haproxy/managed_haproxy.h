@@ -18,14 +18,14 @@
 #include <string>
 #include <vector>
 
-#include "core/haproxy/haproxy.h"
+#include "core/network/haproxy/haproxy.h"
 #include "io/environment.h"
 #include "io/job.h"
 #include "prod/cmd/haproxy/master_process.h"
 #include "prod/cmd/haproxy/master_socket.h"
 #include "prod/containers/tools/tool_runner.h"
 #include "prod/event_loop.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 

@@ -14,7 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "io/status_macros.h"
-#include "prod/runtime/process.h"
+#include "prod/platform/process/process.h"
 
 namespace quorate::prod {
 namespace {

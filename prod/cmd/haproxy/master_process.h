@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "io/disk.h"
 #include "prod/event_loop.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 

@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <utility>
 
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {

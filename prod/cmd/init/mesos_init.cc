@@ -25,7 +25,7 @@
 
 #include "prod/cmd/init/enter.h"
 #include "prod/containers/runc/exec_plan.h"
-#include "prod/runtime/helper_version.h"
+#include "prod/platform/runtime/helper_version.h"
 
 namespace {
 

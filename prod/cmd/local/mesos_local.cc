@@ -23,13 +23,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/version.h"
-#include "core/election/master_url.h"
+#include "core/coordination/election/master_url.h"
 #include "prod/cmd/local/supervisor.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
 #include "prod/options/common.h"
+#include "prod/platform/runtime/posix.h"
 #include "prod/program.h"
-#include "prod/runtime/posix.h"
 
 namespace quorate {
 namespace {

@@ -12,10 +12,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/auth/perimeter/perimeter.h"
 #include "core/base/version.h"
 #include "core/flags/flags.h"
 #include "core/log/log_node.h"
+#include "core/security/auth/perimeter/perimeter.h"
 #include "io/environment.h"
 #include "prod/program.h"
 

@@ -12,10 +12,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/auth/config.h"
-#include "core/json/writer.h"
+#include "core/base/json/writer.h"
+#include "core/security/auth/config.h"
 #include "io/network.h"
-#include "prod/tls/flags.h"
+#include "prod/platform/tls/flags.h"
 
 namespace quorate::mesos_log {
 

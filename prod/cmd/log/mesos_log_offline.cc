@@ -15,8 +15,8 @@
 #include "io/environment.h"
 #include "io/status_macros.h"
 #include "prod/cmd/log/mesos_log.h"
-#include "prod/disk/disk.h"
-#include "prod/runtime/random.h"
+#include "prod/platform/disk/disk.h"
+#include "prod/platform/runtime/random.h"
 
 namespace quorate::mesos_log {
 

@@ -9,10 +9,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "core/auth/perimeter/leader_hosts.h"
-#include "core/auth/security.h"
 #include "core/log/log_node.h"
-#include "core/wire/port.h"
+#include "core/protocol/link/port.h"
+#include "core/security/auth/perimeter/leader_hosts.h"
+#include "core/security/auth/security.h"
 #include "prod/cmd/log/mesos_log.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"

@@ -11,16 +11,16 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
-#include "core/auth/security.h"
 #include "core/log/paxos/types.h"
 #include "core/log/tool/client.h"
 #include "core/log/tool/offline.h"
 #include "core/log/tool/status.h"
+#include "core/security/auth/security.h"
 #include "io/status_macros.h"
 #include "prod/cmd/log/mesos_log.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::mesos_log {
 

@@ -14,12 +14,12 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "core/auth/key_file.h"
+#include "core/security/auth/key_file.h"
 #include "io/status_macros.h"
-#include "prod/runtime/posix.h"
-#include "prod/security/aes_gcm.h"
-#include "prod/security/certificates.h"
-#include "prod/security/secret_files.h"
+#include "prod/platform/runtime/posix.h"
+#include "prod/platform/security/aes_gcm.h"
+#include "prod/platform/security/certificates.h"
+#include "prod/platform/security/secret_files.h"
 
 namespace quorate::prod {
 namespace {

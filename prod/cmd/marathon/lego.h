@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "core/marathon/certificates/acme_client.h"
+#include "core/marathon/ingress/acme_client.h"
 #include "io/disk.h"
 #include "prod/containers/tools/tool_runner.h"
 

@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/protocol/volumes/name.h"
 #include "core/resources/roles.h"
-#include "core/volume_protocol/name.h"
 
 namespace quorate::prod {
 namespace {

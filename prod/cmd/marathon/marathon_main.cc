@@ -5,16 +5,16 @@
 #include <string>
 #include <utility>
 
-#include "core/framework_host/framework_host.h"
+#include "core/base/web/site.h"
+#include "core/framework/host/framework_host.h"
 #include "core/hosts/files.h"
 #include "core/marathon/marathon.h"
-#include "core/web/site.h"
 #include "io/status_macros.h"
 #include "io/transport/transport.h"
+#include "prod/cmd/framework_host/framework_main.h"
 #include "prod/cmd/marathon/lego.h"
 #include "prod/cmd/marathon/marathon_flags.h"
-#include "prod/framework_host/framework_main.h"
-#include "prod/tls/network.h"
+#include "prod/platform/tls/network.h"
 #include "prod/web/bundles.h"
 
 int main(int argc, char** argv) {

@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "core/problems/sender.h"
+#include "core/protocol/problems/sender.h"
 
 namespace quorate::prod {
 

@@ -12,11 +12,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/json/copy.h"
+#include "core/base/json/copy.h"
 #include "io/status_macros.h"
 #include "prod/containers/tools/files.h"
 #include "prod/containers/tools/tool_runner.h"
-#include "prod/security/secret_files.h"
+#include "prod/platform/security/secret_files.h"
 
 namespace quorate::prod {
 namespace {

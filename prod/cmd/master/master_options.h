@@ -12,7 +12,7 @@
 #include "core/master/master.h"
 #include "prod/cmd/master/offers/offer_flags.h"
 #include "prod/options/common.h"
-#include "prod/security/flags.h"
+#include "prod/platform/security/flags.h"
 
 namespace quorate::options {
 

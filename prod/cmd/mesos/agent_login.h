@@ -9,8 +9,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "core/client/credentials.h"
-#include "prod/cmd/mesos/session.h"
+#include "core/protocol/client/credentials.h"
+#include "prod/cmd/mesos/session/session.h"
 
 namespace quorate::prod {
 

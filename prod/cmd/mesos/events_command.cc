@@ -8,15 +8,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/base/json/copy.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/service_names.h"
-#include "core/cli/table.h"
 #include "core/cli/workloads/event_views.h"
-#include "core/client/refusal.h"
-#include "core/history/event.h"
-#include "core/json/copy.h"
-#include "core/marathon/spec/id.h"
-#include "core/marathon/spec/version.h"
+#include "core/definitions/spec/id.h"
+#include "core/definitions/spec/version.h"
+#include "core/framework/history/event.h"
+#include "core/protocol/client/refusal.h"
 #include "io/status_macros.h"
 
 namespace quorate::prod {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "core/cli/workloads/task_selection.h"
-#include "core/client/events.h"
-#include "prod/cmd/mesos/session.h"
+#include "core/protocol/client/events.h"
+#include "prod/cmd/mesos/session/session.h"
 
 namespace quorate::prod {
 

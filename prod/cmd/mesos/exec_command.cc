@@ -18,7 +18,7 @@
 #include "core/cli/setup/arguments.h"
 #include "core/cli/workloads/line_splitter.h"
 #include "core/cli/workloads/names.h"
-#include "core/marathon/json/object.h"
+#include "core/definitions/json/object.h"
 #include "prod/cmd/mesos/task_session.h"
 
 namespace quorate::prod {

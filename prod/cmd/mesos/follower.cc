@@ -10,8 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/cli/commands/follow_command.h"
-#include "core/cli/follow/follower.h"
-#include "core/wire/followers.h"
+#include "core/cli/deploy/follower.h"
+#include "core/protocol/wire/followers.h"
 #include "prod/cmd/mesos/follow/confinement.h"
 #include "prod/cmd/mesos/follow/git_workspace.h"
 
@@ -70,7 +70,8 @@ void ExportFollowerLogin(Session& session, GitWorkspaceOptions& options) {
 
 void FollowOrServe(Session& session) {
   const std::vector<std::string>& words = session.arguments();
-  // The task's shell asks this first; see core/marathon/http/follower_app.cc.
+  // The task's shell asks this first; see
+  // core/marathon/projects/routes/follower_app.cc.
   if (words.size() == 1 && words[0] == "--can-confine") return;
   if (words.size() != 1 || !words[0].starts_with("--follower="))
     return cli::commands::FollowRepository(session);

@@ -8,17 +8,17 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/cli/table.h"
-#include "core/client/hosts.h"
+#include "core/base/json/writer.h"
+#include "core/base/text/table.h"
 #include "core/hosts/renewer.h"
-#include "core/json/writer.h"
-#include "core/settings/updater.h"
+#include "core/hosts/settings/updater.h"
+#include "core/protocol/client/hosts.h"
 #include "io/transport/transport.h"
+#include "prod/cmd/agent/systemd_daemons.h"
 #include "prod/cmd/mesos/hosts/readdress_command.h"
-#include "prod/security/certificates.h"
-#include "prod/security/secret_files.h"
-#include "prod/settings/systemd_daemons.h"
-#include "prod/tls/network.h"
+#include "prod/platform/security/certificates.h"
+#include "prod/platform/security/secret_files.h"
+#include "prod/platform/tls/network.h"
 
 namespace quorate::prod {
 namespace {

@@ -8,10 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "core/cli/table.h"
-#include "core/client/certificates.h"
-#include "core/json/writer.h"
-#include "prod/security/secret_files.h"
+#include "core/base/json/writer.h"
+#include "core/base/text/table.h"
+#include "core/protocol/client/certificates.h"
+#include "prod/platform/security/secret_files.h"
 
 namespace quorate::prod {
 namespace {

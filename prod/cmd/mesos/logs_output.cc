@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
-#include "core/marathon/json/object.h"
+#include "core/definitions/json/object.h"
 
 namespace quorate::prod {
 namespace {

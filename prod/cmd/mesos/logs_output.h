@@ -9,7 +9,7 @@
 
 #include "core/cli/workloads/line_splitter.h"
 #include "io/stdio.h"
-#include "prod/cmd/mesos/session.h"
+#include "prod/cmd/mesos/session/session.h"
 
 namespace quorate::prod {
 

@@ -15,15 +15,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "core/auth/credentials.h"
+#include "core/base/json/writer.h"
 #include "core/base/version.h"
 #include "core/cli/setup/help.h"
 #include "core/flags/flags.h"
-#include "core/json/writer.h"
+#include "core/security/auth/credentials.h"
 #include "prod/options/common.h"
-#include "prod/runtime/posix.h"
-#include "prod/security/cluster_files.h"
-#include "prod/security/secret_files.h"
+#include "prod/platform/runtime/posix.h"
+#include "prod/platform/security/cluster_files.h"
+#include "prod/platform/security/secret_files.h"
 
 namespace quorate::prod {
 namespace {

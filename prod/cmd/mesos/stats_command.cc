@@ -16,14 +16,14 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/base/text/table.h"
 #include "core/cli/commands/host_names.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/service_names.h"
-#include "core/cli/table.h"
 #include "core/cli/workloads/usage_views.h"
-#include "core/client/cluster.h"
-#include "core/client/refusal.h"
-#include "core/history/event.h"
+#include "core/framework/history/event.h"
+#include "core/protocol/client/cluster.h"
+#include "core/protocol/client/refusal.h"
 #include "prod/cmd/mesos/events_command.h"
 
 namespace quorate::prod {

@@ -9,7 +9,7 @@
 #include <csignal>
 
 #include "absl/strings/str_cat.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {

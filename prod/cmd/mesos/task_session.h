@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "core/cli/workloads/task_selection.h"
-#include "core/exec/exec_client.h"
-#include "core/launch_spec/exec_request.h"
-#include "prod/cmd/mesos/session.h"
+#include "core/protocol/exec/exec_client.h"
+#include "core/protocol/launch_spec/exec_request.h"
+#include "prod/cmd/mesos/session/session.h"
 
 namespace quorate::prod {
 

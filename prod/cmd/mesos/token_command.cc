@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/auth/access_token.h"
-#include "core/cli/table.h"
-#include "core/client/credentials.h"
-#include "core/crypto/secret.h"
-#include "core/json/writer.h"
+#include "core/base/crypto/secret.h"
+#include "core/base/json/writer.h"
+#include "core/base/text/table.h"
+#include "core/protocol/client/credentials.h"
+#include "core/security/auth/access_token.h"
 #include "prod/cmd/mesos/security_command.h"
 
 namespace quorate::prod {

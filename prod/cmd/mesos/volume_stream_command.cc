@@ -13,7 +13,7 @@
 #include "core/cli/commands/volume_command.h"
 #include "core/cli/commands/volume_stream.h"
 #include "core/cli/setup/arguments.h"
-#include "core/marathon/spec/id.h"
+#include "core/definitions/spec/id.h"
 #include "prod/cmd/mesos/task_pipe.h"
 
 namespace quorate::prod {

@@ -3,7 +3,7 @@
 #ifndef QUORATE_PROD_CMD_MESOS_VOLUME_STREAM_COMMAND_H_
 #define QUORATE_PROD_CMD_MESOS_VOLUME_STREAM_COMMAND_H_
 
-#include "prod/cmd/mesos/session.h"
+#include "prod/cmd/mesos/session/session.h"
 
 namespace quorate::prod {
 

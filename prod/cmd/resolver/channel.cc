@@ -3,7 +3,7 @@
 #include <netdb.h>
 #include <sys/socket.h>
 
-#include "core/overlay/resolver/message.h"
+#include "core/network/overlay/resolver/message.h"
 
 namespace quorate::prod {
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "prod/event_loop.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 

@@ -17,7 +17,7 @@
 
 #include "io/status_macros.h"
 #include "prod/cmd/resolver/server.h"
-#include "prod/runtime/helper_version.h"
+#include "prod/platform/runtime/helper_version.h"
 
 namespace quorate::prod {
 namespace {

@@ -12,7 +12,7 @@
 #include <memory>
 #include <string>
 
-#include "core/overlay/resolver/lookup.h"
+#include "core/network/overlay/resolver/lookup.h"
 #include "prod/cmd/resolver/channel.h"
 #include "prod/event_loop.h"
 

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "io/status_macros.h"
-#include "prod/containers/images/unpack.h"
+#include "prod/containers/images/unpack/unpack.h"
 #include "prod/containers/tools/copy_files.h"
-#include "prod/runtime/helper_version.h"
+#include "prod/platform/runtime/helper_version.h"
 
 namespace quorate::prod {
 namespace {

@@ -13,7 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "io/status_macros.h"
 #include "prod/containers/cgroups/cgroup.h"
-#include "prod/disk/disk.h"
+#include "prod/platform/disk/disk.h"
 
 namespace quorate::prod {
 namespace {

@@ -6,9 +6,9 @@
 
 #include "absl/strings/strip.h"
 #include "io/status_macros.h"
-#include "prod/containers/images/whiteouts.h"
+#include "prod/containers/images/unpack/whiteouts.h"
 #include "prod/containers/tools/files.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {

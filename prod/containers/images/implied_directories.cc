@@ -10,9 +10,9 @@
 #include <set>
 
 #include "absl/strings/str_split.h"
-#include "prod/containers/images/whiteouts.h"
+#include "prod/containers/images/unpack/whiteouts.h"
 #include "prod/containers/tools/files.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {

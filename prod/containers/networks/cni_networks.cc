@@ -16,7 +16,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "io/status_macros.h"
 #include "prod/containers/tools/files.h"
 #include "prod/containers/tools/tool_runner.h"

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 

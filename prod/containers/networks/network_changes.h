@@ -11,7 +11,7 @@
 
 #include "io/host_network.h"
 #include "prod/containers/networks/nftables_reader.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 

@@ -8,7 +8,7 @@
 
 #include "io/job.h"
 #include "prod/event_loop.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 

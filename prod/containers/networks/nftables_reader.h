@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 

@@ -14,7 +14,7 @@
 #include <string>
 #include <utility>
 
-#include "core/overlay/addresses.h"
+#include "core/network/addresses/addresses.h"
 #include "io/status_macros.h"
 
 namespace quorate::prod {

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "io/host_network.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 

@@ -12,14 +12,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/launch_steps/launches.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
 #include "core/resources/resources.h"
 #include "io/status_macros.h"
 #include "prod/containers/permissions/modes.h"
 #include "prod/containers/runc/access_list.h"
 #include "prod/containers/tools/files.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {

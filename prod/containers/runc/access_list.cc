@@ -8,7 +8,7 @@
 #include <type_traits>
 
 #include "io/status_macros.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {

@@ -17,15 +17,15 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/json/copy.h"
-#include "core/json/value.h"
-#include "core/launch_spec/docker_parameters.h"
+#include "core/base/json/copy.h"
+#include "core/base/json/value.h"
+#include "core/protocol/launch_spec/docker_parameters.h"
 #include "io/status_macros.h"
 #include "prod/containers/cgroups/hierarchies.h"
 #include "prod/containers/runc/exec_plan.h"
 #include "prod/containers/runc/seccomp_filter.h"
 #include "prod/containers/tools/files.h"
-#include "prod/disk/disk.h"
+#include "prod/platform/disk/disk.h"
 
 namespace quorate::prod {
 namespace {

@@ -16,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "io/containers.h"
 #include "io/isolation.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 

@@ -25,7 +25,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/launch_spec/confinement.h"
+#include "core/protocol/launch_spec/confinement.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
 #include "prod/containers/containers.h"
@@ -35,7 +35,7 @@
 #include "prod/containers/runc/fill_volume.h"
 #include "prod/containers/tools/files.h"
 #include "prod/containers/tools/tool_runner.h"
-#include "prod/disk/disk.h"
+#include "prod/platform/disk/disk.h"
 
 namespace quorate::prod {
 namespace {

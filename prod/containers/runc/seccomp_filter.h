@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 
 namespace quorate::prod {
 

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 

@@ -13,7 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "core/files/log_index.h"
+#include "core/base/files/log_index.h"
 
 namespace quorate::prod {
 namespace {

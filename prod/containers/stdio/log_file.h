@@ -11,8 +11,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "core/files/log_times.h"
-#include "prod/runtime/posix.h"
+#include "core/base/files/log_times.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 
@@ -24,12 +24,11 @@ struct Rotation {
 // Appends `bytes` to the file `name` in `directory`. A full file becomes
 // NAME.1, the former NAME.1 becomes NAME.2, and so on; the oldest is deleted.
 // A file ends with a whole line, unless the line is very long.
-// The log's index and times (core/files/log_index.h and log_times.h) are kept
-// up to date.
-// If the rotation fails, or another process keeps the file locked, the file
-// grows on. Several processes may append to the same file. Anything but a
-// regular file is refused without being opened. Root does not write to a file
-// that has a second name, and rotates it early instead.
+// The log's index and times (core/base/files/log_index.h and log_times.h) are
+// kept up to date. If the rotation fails, or another process keeps the file
+// locked, the file grows on. Several processes may append to the same file.
+// Anything but a regular file is refused without being opened. Root does not
+// write to a file that has a second name, and rotates it early instead.
 absl::Status AppendRotating(const std::string& directory,
                             const std::string& name, const Rotation& rotation,
                             absl::string_view bytes);

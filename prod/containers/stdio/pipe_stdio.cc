@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "io/status_macros.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {

@@ -16,7 +16,7 @@
 #include "absl/strings/strip.h"
 #include "io/status_macros.h"
 #include "prod/containers/tools/archives.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {

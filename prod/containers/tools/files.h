@@ -14,7 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "io/container_runtime.h"
 #include "io/sandbox_path.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 

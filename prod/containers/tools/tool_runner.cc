@@ -23,7 +23,7 @@
 #include "absl/strings/strip.h"
 #include "io/status_macros.h"
 #include "prod/containers/tools/files.h"
-#include "prod/runtime/fork_plan.h"
+#include "prod/platform/process/fork_plan.h"
 
 namespace quorate::prod {
 namespace {

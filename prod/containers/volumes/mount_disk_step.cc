@@ -10,8 +10,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/launch_steps/disk_queue.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
 #include "core/resources/resources.h"
 #include "io/status_macros.h"
 

@@ -232,7 +232,7 @@ class Promises:
     def test_a_protobuf_subscription(self):
         call = subprocess.run(
             ["protoc", "--encode=mesos.v1.scheduler.Call", "-I", RUNFILES,
-             "core/api/scheduler.proto"],
+             "core/protocol/api/scheduler.proto"],
             input=b'type: SUBSCRIBE subscribe { framework_info '
                   b'{ user: "root" name: "binary" roles: "*" '
                   b'capabilities { type: MULTI_ROLE } } }',
@@ -252,7 +252,7 @@ class Promises:
             record = stream.read(int(stream.readline()))
         event = subprocess.run(
             ["protoc", "--decode=mesos.v1.scheduler.Event", "-I", RUNFILES,
-             "core/api/scheduler.proto"],
+             "core/protocol/api/scheduler.proto"],
             input=record, stdout=subprocess.PIPE, check=True).stdout.decode()
         self.assertIn("type: SUBSCRIBED", event)
         self.assertIn("heartbeat_interval_seconds: 15", event)

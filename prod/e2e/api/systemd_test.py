@@ -12,7 +12,7 @@ from prod.e2e.harness.harness import (
     HOST, RUNFILES, await_true, free_base_port, new_folder)
 from prod.local import http_client
 
-UNITS = RUNFILES / "prod/deb/systemd"
+UNITS = RUNFILES / "prod/packaging/deb/systemd"
 PROGRAMS = ("mesos-master", "mesos-agent")
 
 

@@ -12,7 +12,7 @@ from prod.e2e.images import registry
 
 PROGRAMS = ("mesos-master", "mesos-agent", "mesos-executor", "mesos-execute",
             "mesos-containerizer", "mesos-unpack", "mesos-init", "mesos")
-UNITS = RUNFILES / "prod/deb/systemd"
+UNITS = RUNFILES / "prod/packaging/deb/systemd"
 SCRIPTS = RUNFILES / "prod/e2e/cgroup_v2"
 # Emulation is slow, so executors get longer to come back.
 FLAGS = """

@@ -17,7 +17,7 @@ class CheckConfigTest(DaemonTest):
 
     def config_dir_of_unit(self, program):
         """The unit's flag, with /etc moved into the test's directory."""
-        unit = RUNFILES / f"prod/deb/systemd/{program}.service"
+        unit = RUNFILES / f"prod/packaging/deb/systemd/{program}.service"
         flag = re.search(r"--config_dir=\S+", unit.read_text()).group()
         return flag.replace("/etc/", f"{self.directory}/etc/")
 

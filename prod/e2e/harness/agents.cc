@@ -29,10 +29,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "core/api/mesos.pb.h"
 #include "core/base/backoff.h"
-#include "core/election/election.h"
+#include "core/coordination/election/election.h"
 #include "core/master/testing/fake_agent.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "core/resources/resources.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"

@@ -11,7 +11,7 @@ from prod.e2e.harness.client import Client
 from prod.e2e.harness.harness import (
     HOST, RUNFILES, await_true, free_base_port, new_folder)
 from prod.local import cluster as local
-from prod.manual import formats, help_text
+from prod.packaging.manual import formats, help_text
 
 MESOS = RUNFILES / "prod/mesos"
 OK, ERROR, USAGE, FAILED, DOWN = range(5)

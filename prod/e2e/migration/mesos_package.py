@@ -8,7 +8,7 @@ PREFIX.
 
 import pathlib
 
-from prod.deb import testing
+from prod.packaging.deb import testing
 
 PREFIX = "/opt/stand-in"
 _WRAPPER = """#!/bin/bash

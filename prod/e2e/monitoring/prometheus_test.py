@@ -14,7 +14,7 @@ from prod.e2e.security import secured_cluster
 from prod.local import cluster as local
 from prod.local import http_client, processes
 
-FILES = RUNFILES / "prod/monitoring"
+FILES = RUNFILES / "prod/packaging/monitoring"
 SCRAPER = {"Accept": "text/plain;version=0.0.4;q=0.5,*/*;q=0.1"}
 # promtool's exit status for text that it parses, but would name otherwise.
 LINT_ONLY = 3

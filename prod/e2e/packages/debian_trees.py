@@ -130,7 +130,7 @@ def _layer(name: str, below: list[pathlib.Path],
 def declared_relations() -> list[str]:
     """What our packages depend on or recommend among Debian's, without
     versions. The libraries of ${system:Depends} are in every tree."""
-    control = pathlib.Path("prod/deb/debian/control").read_text()
+    control = pathlib.Path("prod/packaging/deb/debian/control").read_text()
     fields = re.findall(r"^(?:Depends|Recommends): (.*)", control, re.M)
     names = re.sub(r" \(.*?\)", "", ", ".join(fields)).split(", ")
     return [name for name in names if not name.startswith(("quorate", "$"))]

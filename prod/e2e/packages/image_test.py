@@ -4,7 +4,7 @@ import json
 import subprocess
 import unittest
 
-from prod.deb import testing
+from prod.packaging.deb import testing
 from prod.e2e.harness import hosts
 from prod.e2e.packages import debian_trees, machine, support, tutorial
 

@@ -5,7 +5,7 @@ import subprocess
 import tempfile
 import unittest
 
-from prod.deb import testing
+from prod.packaging.deb import testing
 from prod.e2e.packages import support
 
 LIBRARY = "usr/lib/libmesos.so"

@@ -3,7 +3,7 @@
 import subprocess
 import unittest
 
-from prod.deb import programs, repository, testing
+from prod.packaging.deb import programs, repository, testing
 from prod.e2e.harness import hosts
 from prod.e2e.packages import debian_trees, machine, support, tutorial
 from prod.e2e.packages.support import eventually, get, get_json

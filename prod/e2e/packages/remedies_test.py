@@ -10,7 +10,7 @@ from prod.e2e.packages import founded
 from prod.e2e.packages.support import eventually
 
 HEADER = pathlib.Path(__file__).resolve().parents[3] / (
-    "core/problems/remedies.h")
+    "core/protocol/problems/remedies.h")
 PATTERNS = dict(re.findall(r'\{Remedy::(\w+),\s+"([^"]+)"\}',
                            HEADER.read_text().split("kRemediesOnHosts[]")[1]))
 FILE = f"""

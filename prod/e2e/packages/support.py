@@ -12,15 +12,15 @@ import unittest
 from collections.abc import Callable
 from typing import Any, TypeVar
 
-from prod.deb import programs, testing
+from prod.packaging.deb import programs, testing
 from prod.e2e.packages import cache, debian_trees, machine
 from prod.local import http_client
 
 _T = TypeVar("_T")
 # With the programs, these are all the files that a build gets to see.
 _SOURCES = ("CHANGELOG.md LICENSE docs/tutorial.md prod/cmd/haproxy/*.sh "
-            "prod/deb/**/* prod/examples/postgres/* prod/manual/*.py "
-            "prod/monitoring/*")
+            "prod/packaging/deb/**/* prod/examples/postgres/* prod/packaging/manual/*.py "
+            "prod/packaging/monitoring/*")
 _KEEP_UNUSED_SECONDS = 24 * 3600
 
 

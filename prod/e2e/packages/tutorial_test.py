@@ -11,7 +11,7 @@ import sys
 import time
 import unittest
 
-from prod.deb import repository, testing
+from prod.packaging.deb import repository, testing
 from prod.e2e.harness import hosts
 from prod.e2e.packages import debian_trees, machine, support, tutorial
 from prod.e2e.packages.support import eventually, get, get_json

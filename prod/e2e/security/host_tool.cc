@@ -9,12 +9,12 @@
 #include <string>
 
 #include "absl/strings/numbers.h"
-#include "core/json/copy.h"
+#include "core/base/json/copy.h"
 #include "io/status_macros.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
+#include "prod/platform/security/joined_host.h"
 #include "prod/program.h"
-#include "prod/security/joined_host.h"
 
 namespace quorate::prod {
 namespace {

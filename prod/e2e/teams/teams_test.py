@@ -24,10 +24,10 @@ MONITORED = {"GET /v2/quorate/services", "GET /v2/info", "GET /v2/leader",
              "GET /v2/plugins", "PUT /v2/quorate/balancers/{name}",
              "GET /v2/quorate/balancers", "GET /v2/quorate/certificates"}
 STREAMS = {"/ui/events", "/token-hashes", "SUBSCRIBE"}
-MARATHON_ROUTES = ("core/marathon/http/routes.cc",
-                   "core/marathon/http/project_routes.cc",
-                   "core/marathon/http/volume_routes.cc",
-                   "core/marathon/http/ingress_routes.cc")
+MARATHON_ROUTES = ("core/marathon/api/routes.cc",
+                   "core/marathon/projects/routes/routes.cc",
+                   "core/marathon/volumes/routes/routes.cc",
+                   "core/marathon/ingress/routes.cc")
 
 
 def routes_in(*sources):

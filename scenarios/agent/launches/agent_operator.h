@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/http/client.h"
+#include "core/base/http/client.h"
 #include "scenarios/agent/launches/task_ledger.h"
 
 namespace quorate::scenarios {

@@ -4,8 +4,8 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/wire/evacuation/evacuation.pb.h"
-#include "core/wire/evacuation/power_off.h"
+#include "core/protocol/wire/evacuation.pb.h"
+#include "core/protocol/wire/power_off.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 
 namespace quorate::scenarios {
 

@@ -10,13 +10,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/agent/command_tasks/stand_in_keeper.h"
-#include "core/agent/gpus/gpu_step.h"
 #include "core/agent/networks/default_dns.h"
-#include "core/auth/config.h"
+#include "core/agent/oci/gpu_step.h"
+#include "core/security/auth/config.h"
 #include "scenarios/agent/launches/agent_operator.h"
 #include "scenarios/agent/launches/endings.h"
 #include "scenarios/scenario.h"
-#include "sim/swarm/plan.h"
+#include "sim/swarms/plan/plan.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -1,5 +1,5 @@
-// The backends of Swarm.Launches. Unlike those of sim/provisioning, they have
-// users and files in images, and record what the agent asks of them.
+// The backends of Swarm.Launches. Unlike those of sim/models/provisioning, they
+// have users and files in images, and record what the agent asks of them.
 
 #include <memory>
 #include <string>
@@ -11,9 +11,9 @@
 #include "io/status_macros.h"
 #include "io/volume_links.h"
 #include "scenarios/agent/launches/model_host.h"
-#include "sim/containers/containers.h"
-#include "sim/provisioning/backend.h"
-#include "sim/provisioning/images.h"
+#include "sim/models/provisioning/backend.h"
+#include "sim/models/provisioning/images.h"
+#include "sim/world/containers.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -11,7 +11,7 @@
 #include "glog/logging.h"
 #include "io/guarded_path.h"
 #include "io/isolation.h"
-#include "sim/disk/process_disk.h"
+#include "sim/world/process_disk.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -7,10 +7,10 @@
 #include <map>
 #include <string>
 
-#include "core/agent/launch_steps/steps.h"
+#include "core/agent/steps.h"
 #include "io/containers.h"
 #include "scenarios/agent/launches/facts.h"
-#include "sim/provisioning/remote.h"
+#include "sim/models/provisioning/remote.h"
 #include "sim/world/machine.h"
 
 namespace quorate::scenarios {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "scenarios/marathon/engine/user.h"
-#include "sim/containers/script.h"
+#include "sim/world/script.h"
 
 namespace quorate::scenarios::engine {
 namespace {

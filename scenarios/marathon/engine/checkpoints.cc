@@ -7,7 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
-#include "core/json/copy.h"
+#include "core/base/json/copy.h"
 #include "scenarios/marathon/engine/user.h"
 
 namespace quorate::scenarios::engine {

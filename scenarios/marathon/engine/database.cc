@@ -1,7 +1,7 @@
 #include "scenarios/marathon/engine/database.h"
 
 #include "absl/strings/str_join.h"
-#include "sim/containers/containers.h"
+#include "sim/world/containers.h"
 
 namespace quorate::scenarios::engine {
 

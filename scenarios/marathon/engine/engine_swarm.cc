@@ -1,5 +1,5 @@
 // Runs without random faults, which know exactly what must follow. A run either
-// draws steps on the model (sim/stack/model), or takes one of the scripts here
+// draws steps on the model (sim/user/model), or takes one of the scripts here
 // through random settings. Swarm.Marathon has the concurrent requests and the
 // random faults, under which few of these promises could be judged.
 
@@ -9,8 +9,8 @@
 #include "glog/logging.h"
 #include "scenarios/marathon/engine/user.h"
 #include "scenarios/scenario.h"
-#include "sim/stack/model/run.h"
-#include "sim/stack/stack_swarm.h"
+#include "sim/swarms/stack/stack_swarm.h"
+#include "sim/user/model/run.h"
 
 namespace quorate::scenarios::engine {
 namespace {

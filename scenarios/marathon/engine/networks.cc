@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_join.h"
 #include "scenarios/marathon/engine/user.h"
-#include "sim/containers/script.h"
+#include "sim/world/script.h"
 
 namespace quorate::scenarios::engine {
 namespace {

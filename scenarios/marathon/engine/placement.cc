@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/agent/agent.h"
-#include "core/json/copy.h"
+#include "core/base/json/copy.h"
 #include "scenarios/marathon/engine/user.h"
 
 namespace quorate::scenarios::engine {

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "core/auth/config.h"
-#include "core/framework_host/transfer.h"
-#include "core/marathon/storage/keys.h"
+#include "core/framework/host/transfer.h"
+#include "core/marathon/state/storage/keys.h"
+#include "core/security/auth/config.h"
 #include "scenarios/marathon/engine/database.h"
 #include "scenarios/marathon/engine/user.h"
 

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/strings/substitute.h"
-#include "core/json/copy.h"
-#include "core/volume_protocol/files/archive.h"
+#include "core/base/json/copy.h"
+#include "core/protocol/volumes/archive.h"
 #include "scenarios/marathon/engine/user.h"
-#include "sim/containers/script.h"
+#include "sim/world/script.h"
 
 namespace quorate::scenarios::engine {
 namespace {

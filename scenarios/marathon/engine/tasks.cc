@@ -6,11 +6,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
-#include "sim/containers/containers.h"
-#include "sim/containers/script.h"
+#include "sim/world/containers.h"
+#include "sim/world/script.h"
 
 namespace quorate::scenarios::engine {
 namespace {

@@ -12,12 +12,12 @@
 #include <string>
 #include <vector>
 
-#include "core/http/server.h"
+#include "core/base/http/server.h"
 #include "io/containers.h"
 #include "io/isolation.h"
 #include "scenarios/marathon/engine/app.h"
-#include "sim/cluster/node.h"
-#include "sim/provisioning/remote.h"
+#include "sim/cluster/nodes/node.h"
+#include "sim/models/provisioning/remote.h"
 
 namespace quorate::scenarios::engine {
 

@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "core/json/copy.h"
+#include "core/base/json/copy.h"
 #include "scenarios/marathon/engine/database.h"
 #include "scenarios/marathon/engine/user.h"
-#include "sim/containers/script.h"
+#include "sim/world/script.h"
 
 namespace quorate::scenarios::engine {
 namespace {

@@ -6,10 +6,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
-#include "core/json/copy.h"
+#include "core/base/json/copy.h"
 #include "core/marathon/marathon.h"
-#include "sim/provisioning/steps.h"
-#include "sim/volume_tasks/volume_tasks.h"
+#include "sim/models/provisioning/steps.h"
+#include "sim/models/volume_tasks/volume_tasks.h"
 
 namespace quorate::scenarios::engine {
 namespace {

@@ -19,14 +19,14 @@
 #include <string>
 #include <vector>
 
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "scenarios/marathon/engine/app.h"
 #include "scenarios/marathon/engine/tasks.h"
 #include "scenarios/scenario.h"
 #include "sim/cluster.h"
-#include "sim/frameworks/api_client.h"
-#include "sim/frameworks/framework_host_group.h"
-#include "sim/provisioning/remote.h"
+#include "sim/cluster/frameworks/api_client.h"
+#include "sim/cluster/frameworks/framework_host_group.h"
+#include "sim/models/provisioning/remote.h"
 
 namespace quorate::scenarios::engine {
 

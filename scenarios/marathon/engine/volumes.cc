@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "core/json/copy.h"
+#include "core/base/json/copy.h"
 #include "scenarios/marathon/engine/database.h"
 #include "scenarios/marathon/engine/user.h"
 

@@ -14,11 +14,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "core/cli/migration/agent/agent_move.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/marathon.h"
-#include "core/migration/agent/agent_move.h"
 #include "scenarios/marathon/faults/setup.h"
-#include "sim/migration/mesos_work_dir.h"
+#include "sim/models/migration/mesos_work_dir.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -7,10 +7,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/substitute.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/marathon.h"
-#include "sim/provisioning/steps.h"
+#include "sim/models/provisioning/steps.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -20,10 +20,10 @@
 #include "sim/checkers/marathon/decisions.h"
 #include "sim/checkers/marathon/resident_volumes.h"
 #include "sim/checkers/marathon/running_tasks.h"
-#include "sim/frameworks/api_client.h"
-#include "sim/frameworks/framework_host_group.h"
-#include "sim/haproxy/haproxy_node.h"
-#include "sim/provisioning/remote.h"
+#include "sim/cluster/frameworks/api_client.h"
+#include "sim/cluster/frameworks/framework_host_group.h"
+#include "sim/cluster/network/haproxy_node.h"
+#include "sim/models/provisioning/remote.h"
 
 namespace quorate::scenarios {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "scenarios/marathon/faults/setup.h"
-#include "sim/dns/dns_node.h"
+#include "sim/cluster/network/dns_node.h"
 
 namespace quorate::scenarios {
 namespace {

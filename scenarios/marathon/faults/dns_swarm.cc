@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "scenarios/marathon/faults/setup.h"
 #include "scenarios/scenario.h"
-#include "sim/dns/dns_node.h"
-#include "sim/swarm/node_faults.h"
+#include "sim/cluster/network/dns_node.h"
+#include "sim/swarms/node_faults.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "scenarios/marathon/faults/setup.h"
 #include "scenarios/scenario.h"
-#include "sim/containers/containers.h"
+#include "sim/world/containers.h"
 
 namespace quorate::scenarios {
 namespace {

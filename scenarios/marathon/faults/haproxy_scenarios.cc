@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "scenarios/marathon/faults/setup.h"
-#include "sim/haproxy/https_model.h"
+#include "sim/cluster/network/https_model.h"
 
 namespace quorate::scenarios {
 namespace {

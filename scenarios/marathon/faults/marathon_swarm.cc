@@ -14,9 +14,9 @@
 #include "scenarios/marathon/faults/checked_marathon.h"
 #include "scenarios/marathon/faults/operator.h"
 #include "scenarios/scenario.h"
-#include "sim/frameworks/framework_host_swarm.h"
-#include "sim/frameworks/operator_work.h"
-#include "sim/provisioning/remote.h"
+#include "sim/models/provisioning/remote.h"
+#include "sim/swarms/frameworks/framework_host_swarm.h"
+#include "sim/swarms/frameworks/operator_work.h"
 
 namespace quorate::scenarios {
 namespace {

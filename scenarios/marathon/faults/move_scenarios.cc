@@ -8,16 +8,16 @@
 
 #include "absl/strings/match.h"
 #include "core/marathon/engine/engine.h"
-#include "core/marathon/engine/transfers/transfers.h"
-#include "core/marathon/engine/volumes/parts.h"
 #include "core/marathon/marathon.h"
+#include "core/marathon/volumes/parts.h"
+#include "core/marathon/volumes/transfers.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
 #include "scenarios/marathon/faults/setup.h"
-#include "sim/containers/containers.h"
-#include "sim/containers/script.h"
-#include "sim/provisioning/steps.h"
-#include "sim/volume_tasks/volume_tasks.h"
+#include "sim/models/provisioning/steps.h"
+#include "sim/models/volume_tasks/volume_tasks.h"
+#include "sim/world/containers.h"
+#include "sim/world/script.h"
 
 namespace quorate::scenarios {
 namespace {

@@ -6,9 +6,9 @@
 #include <set>
 #include <string>
 
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "sim/cluster.h"
-#include "sim/frameworks/api_client.h"
+#include "sim/cluster/frameworks/api_client.h"
 
 namespace quorate::scenarios {
 

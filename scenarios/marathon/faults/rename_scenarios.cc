@@ -8,8 +8,8 @@
 #include "absl/strings/substitute.h"
 #include "core/marathon/marathon.h"
 #include "scenarios/marathon/faults/setup.h"
-#include "sim/containers/containers.h"
-#include "sim/containers/script.h"
+#include "sim/world/containers.h"
+#include "sim/world/script.h"
 
 namespace quorate::scenarios {
 namespace {

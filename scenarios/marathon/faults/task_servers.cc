@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "core/http/server.h"
+#include "core/base/http/server.h"
 #include "sim/world/world.h"
 
 namespace quorate::scenarios {

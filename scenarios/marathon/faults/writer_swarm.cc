@@ -11,12 +11,12 @@
 #include "absl/strings/substitute.h"
 #include "core/marathon/marathon.h"
 #include "scenarios/scenario.h"
-#include "sim/containers/containers.h"
-#include "sim/disk/process_disk.h"
-#include "sim/frameworks/framework_host_swarm.h"
-#include "sim/frameworks/operator_work.h"
-#include "sim/provisioning/remote.h"
-#include "sim/provisioning/steps.h"
+#include "sim/models/provisioning/remote.h"
+#include "sim/models/provisioning/steps.h"
+#include "sim/swarms/frameworks/framework_host_swarm.h"
+#include "sim/swarms/frameworks/operator_work.h"
+#include "sim/world/containers.h"
+#include "sim/world/process_disk.h"
 
 namespace quorate::scenarios {
 namespace {

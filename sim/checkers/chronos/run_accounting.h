@@ -28,7 +28,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "io/containers.h"
 #include "sim/world/machine.h"
 #include "sim/world/world.h"

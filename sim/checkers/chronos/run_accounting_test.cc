@@ -9,8 +9,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "sim/containers/containers.h"
-#include "sim/network/network.h"
+#include "sim/world/containers.h"
+#include "sim/world/network.h"
 
 namespace quorate::sim {
 namespace {

@@ -1,8 +1,8 @@
 #include "sim/checkers/cluster/admission.h"
 
 #include "absl/strings/str_cat.h"
+#include "core/coordination/registry/registrar.h"
 #include "core/master/state/cluster.h"
-#include "core/registry/registrar.h"
 
 namespace quorate::sim {
 

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "core/agent/state/model.h"
+#include "core/coordination/registry/registrar.h"
+#include "core/coordination/registry/registry.pb.h"
 #include "core/master/state/cluster.h"
-#include "core/registry/registrar.h"
-#include "core/registry/registry.pb.h"
 #include "gtest/gtest.h"
 #include "sim/checkers/cluster/admission.h"
 #include "sim/checkers/cluster/framework_ends.h"
@@ -19,7 +19,7 @@
 #include "sim/checkers/cluster/task_truth.h"
 #include "sim/checkers/cluster/update_delivery.h"
 #include "sim/checkers/testing/verdict.h"
-#include "sim/containers/containers.h"
+#include "sim/world/containers.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "core/agent/command_tasks/stand_in_keeper.h"
 #include "core/agent/state/model.h"
-#include "sim/containers/containers.h"
+#include "sim/world/containers.h"
 
 namespace quorate::sim {
 

@@ -6,8 +6,8 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "core/coordination/registry/registry.pb.h"
 #include "core/log/paxos/log.pb.h"
-#include "core/registry/registry.pb.h"
 
 namespace quorate::sim {
 namespace {

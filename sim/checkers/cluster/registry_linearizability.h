@@ -31,7 +31,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/registry/registrar.h"
+#include "core/coordination/registry/registrar.h"
 #include "sim/world/world.h"
 
 namespace quorate::log {

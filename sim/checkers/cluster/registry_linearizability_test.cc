@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/registry/registry.pb.h"
+#include "core/coordination/registry/registry.pb.h"
 #include "gtest/gtest.h"
 #include "sim/checkers/testing/chosen_log.h"
 #include "sim/checkers/testing/verdict.h"

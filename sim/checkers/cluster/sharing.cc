@@ -5,10 +5,10 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/string_view.h"
-#include "core/allocator/limits.h"
+#include "core/coordination/registry/registrar.h"
+#include "core/coordination/registry/registry.pb.h"
+#include "core/master/allocator/limits.h"
 #include "core/master/state/cluster.h"
-#include "core/registry/registrar.h"
-#include "core/registry/registry.pb.h"
 #include "core/resources/roles.h"
 
 namespace quorate::sim {

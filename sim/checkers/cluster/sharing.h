@@ -12,7 +12,7 @@
 #include <tuple>
 #include <vector>
 
-#include "core/allocator/quota.h"
+#include "core/master/allocator/quota.h"
 #include "io/clock.h"
 
 namespace quorate::master {

@@ -10,7 +10,7 @@
 #include <tuple>
 
 #include "absl/status/status.h"
-#include "core/api/master.pb.h"
+#include "core/protocol/api/master.pb.h"
 
 namespace quorate::sim {
 

@@ -9,10 +9,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/api/media.h"
-#include "core/http/client.h"
-#include "core/http/recordio.h"
+#include "core/base/http/client.h"
+#include "core/base/http/recordio.h"
 #include "core/master/state/limits.h"
+#include "core/protocol/api/media.h"
 #include "sim/checkers/events/event_fold.h"
 
 namespace quorate::sim {

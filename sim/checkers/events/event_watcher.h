@@ -18,8 +18,8 @@
 #include <string>
 
 #include "io/network.h"
-#include "sim/network/network.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim {

@@ -10,7 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/json/value.h"
+#include "core/base/json/value.h"
 #include "io/status_macros.h"
 #include "sim/checkers/linearizability/linearizability.h"
 

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/log/paxos/log.pb.h"
-#include "sim/network/network.h"
-#include "sim/zookeeper/coordination.h"
+#include "sim/world/coordination.h"
+#include "sim/world/network.h"
 
 namespace quorate::sim {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "core/marathon/spec/replacement.h"
-#include "core/marathon/spec/service_policies.h"
+#include "core/definitions/spec/replacement.h"
+#include "core/definitions/spec/service_policies.h"
 
 namespace quorate::sim {
 namespace {

@@ -5,7 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/checkers/marathon/running_tasks.h"
-#include "sim/containers/containers.h"
+#include "sim/world/containers.h"
 
 namespace quorate::sim {
 namespace {

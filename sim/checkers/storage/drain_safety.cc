@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/state/model.h"
+#include "core/coordination/registry/registrar.h"
 #include "core/master/state/cluster.h"
-#include "core/registry/registrar.h"
-#include "core/volume_protocol/inquiry/channel.h"
+#include "core/protocol/volumes/inquiry_channel.h"
 
 namespace quorate::sim {
 namespace {

@@ -16,9 +16,9 @@
 #include <string>
 #include <utility>
 
-#include "core/api/mesos.pb.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "core/resources/resources.h"
-#include "sim/cluster/node.h"
+#include "sim/cluster/nodes/node.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim {

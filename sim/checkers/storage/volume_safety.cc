@@ -5,8 +5,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/agent/containerizer/persistent_volumes.h"
 #include "core/master/state/cluster.h"
+#include "core/protocol/work_dir/persistent_volumes.h"
 #include "core/resources/operations.h"
 
 namespace quorate::sim {

@@ -11,8 +11,8 @@
 #include <map>
 #include <string>
 
-#include "core/api/mesos.pb.h"
-#include "sim/cluster/node.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "sim/cluster/nodes/node.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim {

@@ -10,7 +10,7 @@
 #include <set>
 #include <vector>
 
-#include "core/store/store.h"
+#include "core/coordination/store/store.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/http/message.h"
+#include "core/base/http/message.h"
 #include "sim/tests/agent/agent_world.h"
 
 namespace quorate::sim {

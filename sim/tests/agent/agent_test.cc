@@ -8,8 +8,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/http/client.h"
-#include "core/json/value.h"
+#include "core/base/http/client.h"
+#include "core/base/json/value.h"
 #include "sim/tests/agent/agent_world.h"
 
 namespace quorate::sim {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/election/announcement.pb.h"
+#include "core/coordination/election/announcement.pb.h"
 
 namespace quorate::sim {
 namespace {

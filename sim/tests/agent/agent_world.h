@@ -9,15 +9,15 @@
 #include <vector>
 
 #include "core/agent/agent.h"
-#include "core/api/mesos.pb.h"
-#include "core/election/announcer.h"
-#include "core/http/client.h"
-#include "core/wire/agent.pb.h"
-#include "core/wire/port.h"
-#include "sim/containers/containers.h"
-#include "sim/network/network.h"
-#include "sim/workloads/executor_program.h"
+#include "core/base/http/client.h"
+#include "core/coordination/election/announcer.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "core/protocol/link/port.h"
+#include "core/protocol/wire/agent.pb.h"
+#include "sim/cluster/nodes/executor_program.h"
+#include "sim/world/containers.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim {

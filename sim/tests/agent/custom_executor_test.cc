@@ -9,10 +9,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/executor.pb.h"
-#include "core/api/media.h"
-#include "core/http/client.h"
-#include "core/scheduler/subscription.h"
+#include "core/base/http/client.h"
+#include "core/protocol/api/executor.pb.h"
+#include "core/protocol/api/media.h"
+#include "core/protocol/api/subscription.h"
 #include "sim/tests/agent/agent_world.h"
 
 namespace quorate::sim {

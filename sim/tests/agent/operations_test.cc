@@ -10,12 +10,12 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/api/json.h"
+#include "core/protocol/api/json.h"
 #include "core/resources/resources.h"
-#include "sim/containers/containers.h"
-#include "sim/provisioning/steps.h"
+#include "sim/cluster/nodes/thread_executor.h"
+#include "sim/models/provisioning/steps.h"
 #include "sim/tests/agent/agent_world.h"
-#include "sim/workloads/thread_executor.h"
+#include "sim/world/containers.h"
 
 namespace quorate::sim {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/sandboxes/sandbox_queue.h"
-#include "core/auth/config.h"
+#include "core/security/auth/config.h"
 #include "sim/tests/agent/agent_world.h"
 
 namespace quorate::sim {

@@ -1,6 +1,6 @@
 // The stored secrets that an agent holds through its restart.
 
-#include "core/agent/secrets/secrets_step.h"
+#include "core/agent/launch_steps/secrets_step.h"
 
 #include <gtest/gtest.h>
 
@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/network/network.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
 
 namespace quorate::agent {

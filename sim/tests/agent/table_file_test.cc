@@ -8,9 +8,9 @@
 #include <memory>
 #include <string>
 
-#include "core/wire/frame.h"
-#include "sim/network/network.h"
+#include "core/protocol/link/frame.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
 
 namespace quorate::agent {

@@ -8,9 +8,9 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
-#include "sim/containers/containers.h"
-#include "sim/network/network.h"
-#include "sim/workloads/holding_step.h"
+#include "sim/cluster/workloads/holding_step.h"
+#include "sim/world/containers.h"
+#include "sim/world/network.h"
 
 namespace quorate::sim {
 namespace {

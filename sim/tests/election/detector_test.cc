@@ -10,14 +10,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/mesos.pb.h"
-#include "core/election/announcement.pb.h"
-#include "core/election/announcer.h"
-#include "core/election/election.h"
-#include "core/wire/frame.h"
-#include "core/wire/port.h"
-#include "sim/network/network.h"
+#include "core/coordination/election/announcement.pb.h"
+#include "core/coordination/election/announcer.h"
+#include "core/coordination/election/election.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "core/protocol/link/frame.h"
+#include "core/protocol/link/port.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim {

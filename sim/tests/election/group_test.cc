@@ -1,4 +1,4 @@
-#include "core/election/group.h"
+#include "core/coordination/election/group.h"
 
 #include <gtest/gtest.h>
 
@@ -6,10 +6,10 @@
 #include <optional>
 #include <string>
 
-#include "sim/network/network.h"
+#include "sim/world/coordination.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
-#include "sim/zookeeper/coordination.h"
 
 namespace quorate::sim {
 namespace {

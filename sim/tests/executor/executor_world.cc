@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/media.h"
-#include "core/http/server.h"
+#include "core/base/http/server.h"
+#include "core/protocol/api/media.h"
 
 namespace quorate::sim {
 namespace {

@@ -11,9 +11,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/api/json.h"
 #include "core/cli/tasks/log_reader.h"
-#include "core/exec/exec_client.h"
+#include "core/protocol/api/json.h"
+#include "core/protocol/exec/exec_client.h"
 #include "sim/tests/executor/executor_world.h"
 
 namespace quorate::sim {

@@ -1,5 +1,5 @@
-// Compares the pure transitions of Marathon's history with sim/specification,
-// for every sequence of six commands.
+// Compares the pure transitions of Marathon's history with
+// sim/user/specification, for every sequence of six commands.
 
 #include <gtest/gtest.h>
 
@@ -12,10 +12,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/marathon/engine/projects/project_codec.h"
-#include "core/marathon/engine/projects/versions.h"
-#include "core/marathon/storage/codec.h"
-#include "sim/specification/project.h"
+#include "core/marathon/projects/records/project_codec.h"
+#include "core/marathon/projects/records/versions.h"
+#include "core/marathon/state/storage/codec.h"
+#include "sim/user/specification/project.h"
 
 namespace quorate::marathon {
 namespace {

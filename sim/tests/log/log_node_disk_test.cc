@@ -15,9 +15,9 @@
 #include "absl/strings/str_cat.h"
 #include "core/log/log_node.h"
 #include "core/log/storage/persistence.h"
-#include "sim/network/network.h"
 #include "sim/tests/log/log_workload.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
 
 namespace quorate::log {

@@ -20,7 +20,7 @@
 #include "core/log/paxos/messages.h"
 #include "core/log/paxos/reads.h"
 #include "core/log/paxos/types.h"
-#include "core/wire/link.h"
+#include "core/protocol/link/link.h"
 #include "sim/log_cluster.h"
 
 namespace quorate::log {

@@ -12,8 +12,8 @@
 #include <utility>
 
 #include "core/log/storage/storage.h"
-#include "sim/disk/file_system.h"
-#include "sim/disk/process_disk.h"
+#include "sim/world/file_system.h"
+#include "sim/world/process_disk.h"
 
 namespace quorate::log {
 

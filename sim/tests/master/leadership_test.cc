@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "sim/network/network.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
 
 namespace quorate::master {

@@ -12,14 +12,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/http/client.h"
-#include "core/json/value.h"
+#include "core/base/http/client.h"
+#include "core/base/json/value.h"
 #include "core/master/testing/fake_agent.h"
-#include "sim/disk/file_system.h"
-#include "sim/network/network.h"
+#include "sim/world/coordination.h"
+#include "sim/world/file_system.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
-#include "sim/zookeeper/coordination.h"
 
 namespace quorate::sim {
 namespace {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/registry/registrar.h"
+#include "core/coordination/registry/registrar.h"
 #include "sim/tests/registry/registrars.h"
 
 namespace quorate::registry {

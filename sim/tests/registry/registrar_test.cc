@@ -1,4 +1,4 @@
-#include "core/registry/registrar.h"
+#include "core/coordination/registry/registrar.h"
 
 #include <gtest/gtest.h>
 

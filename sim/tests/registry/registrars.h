@@ -13,12 +13,12 @@
 #include <string>
 #include <vector>
 
-#include "core/registry/registrar.h"
-#include "core/wire/port.h"
+#include "core/coordination/registry/registrar.h"
+#include "core/protocol/link/port.h"
 #include "sim/checkers/cluster/registry_linearizability.h"
 #include "sim/checkers/log/log_agreement.h"
-#include "sim/network/network.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
 
 namespace quorate::registry {

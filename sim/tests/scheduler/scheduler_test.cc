@@ -12,16 +12,16 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/api/media.h"
-#include "core/api/scheduler.pb.h"
-#include "core/http/recordio.h"
-#include "core/http/server.h"
+#include "core/base/http/recordio.h"
+#include "core/base/http/server.h"
+#include "core/protocol/api/media.h"
+#include "core/protocol/api/scheduler.pb.h"
+#include "core/protocol/wire/subscribe_attempt.h"
 #include "core/scheduler/call_queue.h"
 #include "core/scheduler/execute.h"
 #include "core/scheduler/offer_demand.h"
-#include "core/wire/subscribe_attempt.h"
-#include "sim/network/network.h"
 #include "sim/world/machine.h"
+#include "sim/world/network.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim {

@@ -8,11 +8,11 @@
 #include <optional>
 #include <string>
 
+#include "core/base/http/server.h"
+#include "core/base/http/testing/fakes.h"
 #include "core/cli/tasks/log_merger.h"
-#include "core/discovery/watcher.h"
-#include "core/framework_host/dispatcher.h"
-#include "core/http/server.h"
-#include "core/http/testing/fakes.h"
+#include "core/framework/host/dispatcher.h"
+#include "core/network/discovery/watcher.h"
 #include "io/environment.h"
 
 namespace quorate {

@@ -5,9 +5,9 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "core/client/quorum.h"
-#include "core/http/url.h"
-#include "core/json/value.h"
+#include "core/base/http/url.h"
+#include "core/base/json/value.h"
+#include "core/protocol/client/quorum.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {

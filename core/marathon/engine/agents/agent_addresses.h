@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/http/client.h"
-#include "core/json/value.h"
+#include "core/base/http/client.h"
+#include "core/base/json/value.h"
 #include "core/marathon/state/agent_table.h"
 #include "io/environment.h"
 

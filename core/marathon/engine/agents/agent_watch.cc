@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "absl/strings/str_split.h"
-#include "core/marathon/engine/placement/offer_pool.h"
-#include "core/marathon/engine/private_messages.h"
-#include "core/marathon/placement/matcher.h"
-#include "core/wire/agent_list.h"
+#include "core/marathon/engine/agents/offer_pool.h"
+#include "core/marathon/engine/context/private_messages.h"
+#include "core/marathon/planning/matcher.h"
+#include "core/protocol/wire/agent_list.h"
 
 namespace quorate::marathon {
 namespace {

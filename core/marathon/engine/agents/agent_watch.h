@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-#include "core/api/scheduler.pb.h"
-#include "core/marathon/engine/call_queue.h"
-#include "core/marathon/engine/context.h"
-#include "core/volume_protocol/messages.pb.h"
-#include "core/wire/agent_list.pb.h"
+#include "core/marathon/engine/context/call_queue.h"
+#include "core/marathon/engine/context/context.h"
+#include "core/protocol/api/scheduler.pb.h"
+#include "core/protocol/volumes/messages.pb.h"
+#include "core/protocol/wire/agent_list.pb.h"
 
 namespace quorate::marathon {
 
@@ -50,7 +50,7 @@ class AgentWatch {
   void OnDisconnected();
   void OnOffers(const mesos::v1::scheduler::Event::Offers& offers);
   void OnList(const wire::AgentList& list);
-  // See core/wire/suspected_agents.h.
+  // See core/protocol/wire/suspected_agents.h.
   void OnSuspects(const std::string& ids);
   // `report` names the agents that may hold data, also the unreachable ones.
   void OnHolders(const volumes::Report& report);

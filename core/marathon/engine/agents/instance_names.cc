@@ -5,11 +5,11 @@
 #include <tuple>
 
 #include "absl/strings/ascii.h"
-#include "core/marathon/spec/networking.h"
+#include "core/definitions/spec/networking.h"
+#include "core/marathon/planning/tasks/environment.h"
 #include "core/marathon/state/slots.h"
-#include "core/marathon/tasks/environment.h"
-#include "core/overlay/addresses.h"
-#include "core/overlay/names.h"
+#include "core/network/addresses/addresses.h"
+#include "core/network/addresses/names.h"
 
 namespace quorate::marathon {
 namespace {

@@ -5,7 +5,7 @@
 #define QUORATE_CORE_MARATHON_ENGINE_AGENTS_INSTANCE_NAMES_H_
 
 #include "core/marathon/state/workload.h"
-#include "core/overlay/overlay.pb.h"
+#include "core/network/overlay/overlay.pb.h"
 
 namespace quorate::marathon {
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <utility>
 
-#include "core/marathon/engine/call_queue.h"
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/call_queue.h"
+#include "core/marathon/engine/context/context.h"
 
 namespace quorate::marathon {
 

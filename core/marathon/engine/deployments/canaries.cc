@@ -3,11 +3,11 @@
 #include <glog/logging.h>
 
 #include "absl/strings/str_cat.h"
-#include "core/client/causes.h"
-#include "core/marathon/engine/wait_reason.h"
-#include "core/marathon/planner/rollout.h"
-#include "core/marathon/spec/modes.h"
-#include "core/marathon/spec/policy.h"
+#include "core/definitions/spec/modes.h"
+#include "core/definitions/spec/policy.h"
+#include "core/marathon/engine/placement/wait_reason.h"
+#include "core/marathon/planning/rollout.h"
+#include "core/protocol/client/causes.h"
 
 namespace quorate::marathon {
 namespace {

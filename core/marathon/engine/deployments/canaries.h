@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/context.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {

@@ -5,13 +5,13 @@
 #include <set>
 #include <utility>
 
+#include "core/definitions/spec/service_policies.h"
 #include "core/marathon/engine/instances/failures.h"
+#include "core/marathon/engine/instances/service_watch.h"
 #include "core/marathon/engine/instances/tracker.h"
-#include "core/marathon/engine/modes/modes.h"
 #include "core/marathon/engine/placement/launch_queue.h"
-#include "core/marathon/engine/verdict/holds.h"
-#include "core/marathon/engine/verdict/service_watch.h"
-#include "core/marathon/spec/service_policies.h"
+#include "core/marathon/engine/rules/holds.h"
+#include "core/marathon/engine/rules/modes.h"
 
 namespace quorate::marathon {
 namespace {

@@ -6,10 +6,10 @@
 
 #include <string>
 
-#include "core/client/causes.h"
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/context.h"
 #include "core/marathon/state/deployment.h"
 #include "core/marathon/state/workload.h"
+#include "core/protocol/client/causes.h"
 
 namespace quorate::marathon {
 

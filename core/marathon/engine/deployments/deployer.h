@@ -24,9 +24,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/http/timeout.h"
-#include "core/marathon/catalog/edits.h"
-#include "core/marathon/engine/context.h"
+#include "core/base/http/timeout.h"
+#include "core/definitions/catalog/edits.h"
+#include "core/marathon/engine/context/context.h"
 #include "core/marathon/engine/deployments/canaries.h"
 #include "core/marathon/engine/deployments/name_servers.h"
 #include "core/marathon/engine/deployments/rollback_scope.h"

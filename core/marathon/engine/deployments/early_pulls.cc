@@ -9,15 +9,15 @@
 #include "absl/strings/strip.h"
 #include "core/base/mutation.h"
 #include "core/base/outside_call.h"
-#include "core/client/causes.h"
+#include "core/definitions/spec/file_mounts.h"
+#include "core/definitions/spec/image_check.h"
+#include "core/definitions/spec/named_mounts.h"
+#include "core/definitions/spec/resolved_image.h"
+#include "core/marathon/engine/context/private_messages.h"
 #include "core/marathon/engine/placement/homes.h"
 #include "core/marathon/engine/placement/launch_queue.h"
-#include "core/marathon/engine/private_messages.h"
-#include "core/marathon/spec/file_mounts.h"
-#include "core/marathon/spec/image_check.h"
-#include "core/marathon/spec/named_mounts.h"
-#include "core/marathon/spec/resolved_image.h"
-#include "core/volume_protocol/inquiry/channel.h"
+#include "core/protocol/client/causes.h"
+#include "core/protocol/volumes/inquiry_channel.h"
 
 namespace quorate::marathon {
 namespace {

@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "core/marathon/engine/call_queue.h"
-#include "core/marathon/engine/context.h"
-#include "core/volume_protocol/inquiry/inquiry.pb.h"
+#include "core/marathon/engine/context/call_queue.h"
+#include "core/marathon/engine/context/context.h"
+#include "core/protocol/volumes/inquiry.pb.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {

@@ -10,11 +10,11 @@
 #include <utility>
 #include <vector>
 
+#include "core/definitions/spec/policy.h"
+#include "core/definitions/spec/residency.h"
 #include "core/marathon/engine/deployments/definitions.h"
-#include "core/marathon/engine/verdict/holds.h"
-#include "core/marathon/placement/open_offer.h"
-#include "core/marathon/spec/policy.h"
-#include "core/marathon/spec/residency.h"
+#include "core/marathon/engine/rules/holds.h"
+#include "core/marathon/planning/open_offer.h"
 
 namespace quorate::marathon {
 namespace {

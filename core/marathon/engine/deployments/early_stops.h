@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "core/marathon/engine/call_queue.h"
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/call_queue.h"
+#include "core/marathon/engine/context/context.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {

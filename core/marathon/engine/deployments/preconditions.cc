@@ -7,11 +7,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "core/marathon/engine/deployments/migrations.h"
-#include "core/marathon/planner/indexes.h"
-#include "core/marathon/spec/modes.h"
-#include "core/marathon/spec/problem.h"
-#include "core/marathon/spec/residency.h"
+#include "core/definitions/spec/modes.h"
+#include "core/definitions/spec/problem.h"
+#include "core/definitions/spec/residency.h"
+#include "core/marathon/engine/rules/migrations.h"
+#include "core/marathon/planning/indexes.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {

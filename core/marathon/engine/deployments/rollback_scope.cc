@@ -6,14 +6,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/marathon/catalog/edits.h"
-#include "core/marathon/engine/deployments/first_starts.h"
-#include "core/marathon/engine/deployments/migrations.h"
-#include "core/marathon/spec/modes.h"
-#include "core/marathon/spec/named_mounts.h"
-#include "core/marathon/spec/residency.h"
-#include "core/marathon/spec/resolved_image.h"
-#include "core/marathon/spec/service_policies.h"
+#include "core/definitions/catalog/edits.h"
+#include "core/definitions/spec/modes.h"
+#include "core/definitions/spec/named_mounts.h"
+#include "core/definitions/spec/residency.h"
+#include "core/definitions/spec/resolved_image.h"
+#include "core/definitions/spec/service_policies.h"
+#include "core/marathon/engine/rules/first_starts.h"
+#include "core/marathon/engine/rules/migrations.h"
 
 namespace quorate::marathon {
 namespace {

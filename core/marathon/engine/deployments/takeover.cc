@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "core/base/mutation.h"
-#include "core/marathon/catalog/edits.h"
+#include "core/definitions/catalog/edits.h"
+#include "core/definitions/spec/modes.h"
+#include "core/definitions/spec/service_policies.h"
 #include "core/marathon/engine/deployments/canaries.h"
-#include "core/marathon/engine/deployments/migrations.h"
-#include "core/marathon/spec/modes.h"
-#include "core/marathon/spec/service_policies.h"
+#include "core/marathon/engine/rules/migrations.h"
 
 namespace quorate::marathon {
 namespace {

@@ -4,7 +4,7 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_INSTANCES_FAILURES_H_
 #define QUORATE_CORE_MARATHON_ENGINE_INSTANCES_FAILURES_H_
 
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/context.h"
 #include "core/marathon/state/workload.h"
 
 namespace quorate::marathon {

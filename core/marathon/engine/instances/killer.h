@@ -3,8 +3,8 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_INSTANCES_KILLER_H_
 #define QUORATE_CORE_MARATHON_ENGINE_INSTANCES_KILLER_H_
 
-#include "core/marathon/engine/call_queue.h"
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/call_queue.h"
+#include "core/marathon/engine/context/context.h"
 #include "core/scheduler/killer.h"
 
 namespace quorate::marathon {

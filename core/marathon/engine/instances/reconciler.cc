@@ -5,9 +5,9 @@
 #include <set>
 #include <string>
 
+#include "core/marathon/planning/tasks/ids.h"
 #include "core/marathon/state/slots.h"
 #include "core/marathon/state/suspects.h"
-#include "core/marathon/tasks/ids.h"
 
 namespace quorate::marathon {
 namespace {

@@ -4,8 +4,8 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_INSTANCES_RECONCILER_H_
 #define QUORATE_CORE_MARATHON_ENGINE_INSTANCES_RECONCILER_H_
 
-#include "core/marathon/engine/call_queue.h"
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/call_queue.h"
+#include "core/marathon/engine/context/context.h"
 #include "core/scheduler/reconciler.h"
 #include "io/clock.h"
 

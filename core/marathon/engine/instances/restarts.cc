@@ -3,12 +3,12 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/history/event.h"
+#include "core/definitions/spec/encoding.h"
+#include "core/definitions/spec/modes.h"
+#include "core/framework/history/event.h"
+#include "core/marathon/engine/context/private_messages.h"
 #include "core/marathon/engine/instances/failures.h"
-#include "core/marathon/engine/private_messages.h"
-#include "core/marathon/spec/encoding.h"
-#include "core/marathon/spec/modes.h"
-#include "core/marathon/tasks/service_settings.h"
+#include "core/marathon/planning/tasks/service_settings.h"
 
 namespace quorate::marathon {
 namespace {

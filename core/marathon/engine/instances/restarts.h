@@ -3,9 +3,9 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_INSTANCES_RESTARTS_H_
 #define QUORATE_CORE_MARATHON_ENGINE_INSTANCES_RESTARTS_H_
 
-#include "core/api/mesos.pb.h"
-#include "core/marathon/engine/call_queue.h"
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/call_queue.h"
+#include "core/marathon/engine/context/context.h"
+#include "core/protocol/api/mesos.pb.h"
 
 namespace quorate::marathon {
 

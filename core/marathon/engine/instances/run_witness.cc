@@ -8,10 +8,10 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/marathon/engine/call_queue.h"
-#include "core/marathon/engine/private_messages.h"
-#include "core/volume_protocol/inquiry/channel.h"
-#include "core/volume_protocol/inquiry/inquiry.pb.h"
+#include "core/marathon/engine/context/call_queue.h"
+#include "core/marathon/engine/context/private_messages.h"
+#include "core/protocol/volumes/inquiry.pb.h"
+#include "core/protocol/volumes/inquiry_channel.h"
 
 namespace quorate::marathon {
 namespace {

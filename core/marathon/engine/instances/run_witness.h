@@ -10,7 +10,7 @@
 #include <memory>
 #include <string>
 
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/context.h"
 
 namespace quorate::volumes {
 class Answer;

@@ -5,13 +5,13 @@
 #include <utility>
 
 #include "absl/strings/strip.h"
-#include "core/marathon/engine/private_messages.h"
-#include "core/marathon/spec/encoding.h"
-#include "core/marathon/spec/modes.h"
-#include "core/marathon/spec/policy.h"
-#include "core/marathon/spec/service_policies.h"
+#include "core/definitions/spec/encoding.h"
+#include "core/definitions/spec/modes.h"
+#include "core/definitions/spec/policy.h"
+#include "core/definitions/spec/service_policies.h"
+#include "core/marathon/engine/context/private_messages.h"
 #include "core/marathon/state/durations.h"
-#include "core/volume_protocol/inquiry/channel.h"
+#include "core/protocol/volumes/inquiry_channel.h"
 
 namespace quorate::marathon {
 namespace {

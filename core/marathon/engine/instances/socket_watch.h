@@ -9,11 +9,11 @@
 #include <optional>
 #include <string>
 
-#include "core/marathon/engine/call_queue.h"
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/call_queue.h"
+#include "core/marathon/engine/context/context.h"
 #include "core/marathon/engine/instances/killer.h"
 #include "core/marathon/engine/instances/withdrawal_watch.h"
-#include "core/volume_protocol/inquiry/inquiry.pb.h"
+#include "core/protocol/volumes/inquiry.pb.h"
 
 namespace quorate::marathon {
 

@@ -4,12 +4,12 @@
 #include <utility>
 #include <vector>
 
-#include "core/launch_spec/unfit_host.h"
-#include "core/marathon/engine/deployments/pinned_images.h"
+#include "core/definitions/spec/encoding.h"
+#include "core/marathon/engine/health/checks.h"
 #include "core/marathon/engine/instances/restarts.h"
-#include "core/marathon/health/checks.h"
-#include "core/marathon/spec/encoding.h"
-#include "core/marathon/tasks/checks.h"
+#include "core/marathon/engine/rules/pinned_images.h"
+#include "core/marathon/planning/tasks/checks.h"
+#include "core/protocol/launch_spec/unfit_host.h"
 
 namespace quorate::marathon {
 namespace {

@@ -6,8 +6,8 @@
 #include <cstddef>
 #include <vector>
 
-#include "core/api/mesos.pb.h"
 #include "core/marathon/state/instance.h"
+#include "core/protocol/api/mesos.pb.h"
 
 namespace quorate::marathon {
 

@@ -4,7 +4,7 @@
 #include <chrono>
 
 #include "core/base/mutation.h"
-#include "core/marathon/spec/lost_hosts.h"
+#include "core/definitions/spec/lost_hosts.h"
 #include "core/marathon/state/suspects.h"
 
 namespace quorate::marathon {

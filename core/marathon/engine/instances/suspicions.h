@@ -10,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "core/http/timeout.h"
+#include "core/base/http/timeout.h"
 #include "core/marathon/state/agent_table.h"
 #include "core/marathon/state/instance.h"
 #include "io/clock.h"

@@ -12,14 +12,14 @@
 #include <string>
 #include <unordered_map>
 
-#include "core/api/mesos.pb.h"
-#include "core/http/timeout.h"
-#include "core/marathon/engine/context.h"
+#include "core/base/http/timeout.h"
+#include "core/marathon/engine/context/context.h"
+#include "core/marathon/engine/health/host_survey.h"
+#include "core/marathon/engine/health/monitor.h"
+#include "core/marathon/engine/health/prober.h"
 #include "core/marathon/engine/instances/killer.h"
 #include "core/marathon/engine/instances/suspicions.h"
-#include "core/marathon/health/host_survey.h"
-#include "core/marathon/health/monitor.h"
-#include "core/marathon/health/prober.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "io/clock.h"
 #include "io/network.h"
 

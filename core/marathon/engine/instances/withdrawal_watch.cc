@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <chrono>
 
-#include "core/marathon/engine/private_messages.h"
-#include "core/marathon/spec/encoding.h"
-#include "core/marathon/spec/policy.h"
-#include "core/overlay/addresses.h"
-#include "core/volume_protocol/inquiry/channel.h"
+#include "core/definitions/spec/encoding.h"
+#include "core/definitions/spec/policy.h"
+#include "core/marathon/engine/context/private_messages.h"
+#include "core/network/addresses/addresses.h"
+#include "core/protocol/volumes/inquiry_channel.h"
 
 namespace quorate::marathon {
 namespace {

@@ -15,9 +15,9 @@
 #include <string>
 #include <utility>
 
-#include "core/marathon/engine/call_queue.h"
-#include "core/marathon/engine/context.h"
-#include "core/volume_protocol/inquiry/inquiry.pb.h"
+#include "core/marathon/engine/context/call_queue.h"
+#include "core/marathon/engine/context/context.h"
+#include "core/protocol/volumes/inquiry.pb.h"
 
 namespace quorate::marathon {
 

@@ -3,10 +3,10 @@
 #include <tuple>
 
 #include "core/base/mutation.h"
+#include "core/definitions/spec/id.h"
+#include "core/definitions/spec/modes.h"
+#include "core/definitions/spec/service_policies.h"
 #include "core/marathon/engine/instances/failures.h"
-#include "core/marathon/spec/id.h"
-#include "core/marathon/spec/modes.h"
-#include "core/marathon/spec/service_policies.h"
 
 namespace quorate::marathon {
 namespace {

@@ -13,9 +13,9 @@
 #include <string>
 #include <vector>
 
-#include "core/marathon/engine/context.h"
-#include "core/marathon/engine/placement/offer_pool.h"
-#include "core/marathon/placement/crowding.h"
+#include "core/marathon/engine/agents/offer_pool.h"
+#include "core/marathon/engine/context/context.h"
+#include "core/marathon/planning/crowding.h"
 
 namespace quorate::marathon {
 

@@ -4,15 +4,15 @@
 #include <map>
 #include <set>
 
+#include "core/definitions/spec/file_mounts.h"
+#include "core/definitions/spec/modes.h"
+#include "core/definitions/spec/named_mounts.h"
+#include "core/definitions/spec/service_policies.h"
 #include "core/marathon/engine/instances/failures.h"
 #include "core/marathon/engine/placement/launch_queue.h"
-#include "core/marathon/engine/placement/sidecars.h"
-#include "core/marathon/placement/constraints.h"
-#include "core/marathon/planner/indexes.h"
-#include "core/marathon/spec/file_mounts.h"
-#include "core/marathon/spec/modes.h"
-#include "core/marathon/spec/named_mounts.h"
-#include "core/marathon/spec/service_policies.h"
+#include "core/marathon/engine/rules/sidecars.h"
+#include "core/marathon/planning/constraints.h"
+#include "core/marathon/planning/indexes.h"
 #include "core/marathon/state/slots.h"
 
 namespace quorate::marathon {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/context.h"
 
 namespace quorate::marathon {
 

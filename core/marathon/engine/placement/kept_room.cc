@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "core/definitions/spec/named_mounts.h"
+#include "core/definitions/spec/residency.h"
 #include "core/marathon/engine/volumes/replicas.h"
-#include "core/marathon/spec/named_mounts.h"
-#include "core/marathon/spec/residency.h"
 #include "core/marathon/state/slots.h"
-#include "core/volume_protocol/import.h"
+#include "core/protocol/volumes/import.h"
 
 namespace quorate::marathon {
 namespace {

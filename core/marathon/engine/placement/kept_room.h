@@ -9,7 +9,7 @@
 #include <map>
 #include <string>
 
-#include "core/marathon/placement/open_offer.h"
+#include "core/marathon/planning/open_offer.h"
 #include "core/marathon/state/state.h"
 
 namespace quorate::marathon {

@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/context.h"
 
 namespace quorate::marathon {
 

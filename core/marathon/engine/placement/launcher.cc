@@ -8,20 +8,20 @@
 #include <memory>
 #include <utility>
 
-#include "core/marathon/engine/deployments/pinned_images.h"
-#include "core/marathon/engine/modes/modes.h"
+#include "core/definitions/spec/id.h"
+#include "core/definitions/spec/image_check.h"
+#include "core/definitions/spec/modes.h"
+#include "core/definitions/spec/named_mounts.h"
+#include "core/marathon/engine/health/monitor.h"
 #include "core/marathon/engine/placement/homes.h"
 #include "core/marathon/engine/placement/kept_room.h"
-#include "core/marathon/engine/placement/sidecars.h"
+#include "core/marathon/engine/rules/modes.h"
+#include "core/marathon/engine/rules/pinned_images.h"
+#include "core/marathon/engine/rules/sidecars.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
-#include "core/marathon/health/monitor.h"
-#include "core/marathon/spec/id.h"
-#include "core/marathon/spec/image_check.h"
-#include "core/marathon/spec/modes.h"
-#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/planning/tasks/ids.h"
 #include "core/marathon/state/suspects.h"
-#include "core/marathon/tasks/ids.h"
 
 namespace quorate::marathon {
 namespace {

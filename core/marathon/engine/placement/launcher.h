@@ -16,16 +16,16 @@
 #include <utility>
 #include <vector>
 
-#include "core/api/scheduler.pb.h"
-#include "core/marathon/engine/call_queue.h"
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/agents/offer_demand.h"
+#include "core/marathon/engine/agents/offer_pool.h"
+#include "core/marathon/engine/context/call_queue.h"
+#include "core/marathon/engine/context/context.h"
 #include "core/marathon/engine/instances/tracker.h"
-#include "core/marathon/engine/placement/offer_demand.h"
-#include "core/marathon/engine/placement/offer_pool.h"
 #include "core/marathon/engine/placement/spreader.h"
 #include "core/marathon/engine/volumes/reservations.h"
-#include "core/marathon/placement/matcher.h"
-#include "core/marathon/tasks/launch.h"
+#include "core/marathon/planning/matcher.h"
+#include "core/marathon/planning/tasks/launch.h"
+#include "core/protocol/api/scheduler.pb.h"
 
 namespace quorate::marathon {
 

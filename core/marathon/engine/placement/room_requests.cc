@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "core/marathon/spec/residency.h"
+#include "core/definitions/spec/residency.h"
 
 namespace quorate::marathon {
 namespace {

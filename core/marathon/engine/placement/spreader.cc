@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "core/base/mutation.h"
-#include "core/marathon/spec/service_policies.h"
+#include "core/definitions/spec/service_policies.h"
 
 namespace quorate::marathon {
 namespace {

@@ -12,9 +12,9 @@
 #include <functional>
 #include <vector>
 
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/agents/offer_pool.h"
+#include "core/marathon/engine/context/context.h"
 #include "core/marathon/engine/placement/agent_ranking.h"
-#include "core/marathon/engine/placement/offer_pool.h"
 
 namespace quorate::marathon {
 

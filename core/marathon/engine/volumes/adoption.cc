@@ -8,12 +8,12 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "core/api/mesos.pb.h"
-#include "core/client/causes.h"
-#include "core/marathon/placement/matcher.h"
-#include "core/marathon/spec/problem.h"
-#include "core/marathon/spec/residency.h"
-#include "core/marathon/tasks/ids.h"
+#include "core/definitions/spec/problem.h"
+#include "core/definitions/spec/residency.h"
+#include "core/marathon/planning/matcher.h"
+#include "core/marathon/planning/tasks/ids.h"
+#include "core/protocol/api/mesos.pb.h"
+#include "core/protocol/client/causes.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {

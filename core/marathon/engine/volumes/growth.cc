@@ -4,9 +4,9 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/marathon/engine/deployments/rejections.h"
-#include "core/marathon/spec/named_mounts.h"
-#include "core/marathon/spec/residency.h"
+#include "core/definitions/spec/named_mounts.h"
+#include "core/definitions/spec/residency.h"
+#include "core/marathon/engine/rules/rejections.h"
 
 namespace quorate::marathon {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <vector>
 
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/context.h"
 
 namespace quorate::marathon {
 

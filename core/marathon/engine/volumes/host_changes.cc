@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/history/event.h"
-#include "core/wire/host_attribute.h"
+#include "core/framework/history/event.h"
+#include "core/protocol/wire/host_attribute.h"
 
 namespace quorate::marathon {
 namespace {

@@ -7,16 +7,16 @@
 #include <vector>
 
 #include "core/base/mutation.h"
+#include "core/definitions/spec/id.h"
+#include "core/definitions/spec/named_mounts.h"
+#include "core/marathon/engine/agents/offer_demand.h"
 #include "core/marathon/engine/instances/tracker.h"
-#include "core/marathon/engine/placement/offer_demand.h"
-#include "core/marathon/engine/volumes/missing_migrations.h"
+#include "core/marathon/engine/rules/missing_migrations.h"
 #include "core/marathon/engine/volumes/retention.h"
-#include "core/marathon/spec/id.h"
-#include "core/marathon/spec/named_mounts.h"
+#include "core/protocol/volumes/channel.h"
+#include "core/protocol/volumes/import.h"
+#include "core/protocol/volumes/name.h"
 #include "core/scheduler/call_queue.h"
-#include "core/volume_protocol/channel.h"
-#include "core/volume_protocol/import.h"
-#include "core/volume_protocol/name.h"
 
 namespace quorate::marathon {
 namespace {

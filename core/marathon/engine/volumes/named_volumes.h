@@ -22,7 +22,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/context.h"
 #include "io/clock.h"
 
 namespace quorate::scheduler {

@@ -4,14 +4,14 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "core/client/causes.h"
+#include "core/definitions/spec/anonymous_volumes.h"
+#include "core/definitions/spec/modes.h"
+#include "core/definitions/spec/named_mounts.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
-#include "core/marathon/planner/rollout.h"
-#include "core/marathon/spec/anonymous_volumes.h"
-#include "core/marathon/spec/modes.h"
-#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/planning/rollout.h"
 #include "core/marathon/state/replicas.h"
-#include "core/problems/remedies.h"
+#include "core/protocol/client/causes.h"
+#include "core/protocol/problems/remedies.h"
 
 namespace quorate::marathon {
 namespace {

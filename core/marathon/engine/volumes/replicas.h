@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/marathon/spec/named_mounts.h"
+#include "core/definitions/spec/named_mounts.h"
 #include "core/marathon/state/state.h"
 
 namespace quorate::marathon {

@@ -11,12 +11,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
+#include "core/definitions/spec/residency.h"
 #include "core/marathon/engine/instances/status.h"
-#include "core/marathon/engine/volumes/missing_migrations.h"
+#include "core/marathon/engine/rules/missing_migrations.h"
 #include "core/marathon/engine/volumes/written_files.h"
-#include "core/marathon/spec/residency.h"
+#include "core/marathon/planning/tasks/ids.h"
 #include "core/marathon/state/slots.h"
-#include "core/marathon/tasks/ids.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {

@@ -20,14 +20,14 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/api/mesos.pb.h"
-#include "core/marathon/engine/context.h"
-#include "core/marathon/engine/placement/offer_demand.h"
+#include "core/marathon/engine/agents/offer_demand.h"
+#include "core/marathon/engine/context/context.h"
 #include "core/marathon/engine/volumes/adoption.h"
 #include "core/marathon/engine/volumes/resizer.h"
 #include "core/marathon/engine/volumes/retention.h"
-#include "core/marathon/placement/open_offer.h"
-#include "core/marathon/tasks/reserve.h"
+#include "core/marathon/planning/open_offer.h"
+#include "core/marathon/planning/tasks/reserve.h"
+#include "core/protocol/api/mesos.pb.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {

@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
-#include "core/marathon/engine/deployments/rejections.h"
+#include "core/definitions/spec/residency.h"
+#include "core/marathon/engine/rules/rejections.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
-#include "core/marathon/spec/residency.h"
 
 namespace quorate::marathon {
 namespace {

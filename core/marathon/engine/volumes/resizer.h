@@ -9,9 +9,9 @@
 #include <map>
 #include <string>
 
-#include "core/marathon/engine/context.h"
-#include "core/marathon/placement/matcher.h"
-#include "core/marathon/tasks/reserve.h"
+#include "core/marathon/engine/context/context.h"
+#include "core/marathon/planning/matcher.h"
+#include "core/marathon/planning/tasks/reserve.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {

@@ -12,9 +12,9 @@
 #include <string>
 #include <utility>
 
-#include "core/marathon/engine/context.h"
-#include "core/marathon/engine/placement/offer_demand.h"
-#include "core/marathon/tasks/reserve.h"
+#include "core/marathon/engine/agents/offer_demand.h"
+#include "core/marathon/engine/context/context.h"
+#include "core/marathon/planning/tasks/reserve.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {

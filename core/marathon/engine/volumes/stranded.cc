@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "core/marathon/engine/volumes/reservations.h"
-#include "core/marathon/placement/open_offer.h"
-#include "core/marathon/tasks/ids.h"
+#include "core/marathon/planning/open_offer.h"
+#include "core/marathon/planning/tasks/ids.h"
 
 namespace quorate::marathon {
 namespace {

@@ -11,11 +11,11 @@
 #include <set>
 #include <string>
 
-#include "core/api/scheduler.pb.h"
-#include "core/marathon/engine/call_queue.h"
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/agents/offer_demand.h"
+#include "core/marathon/engine/context/call_queue.h"
+#include "core/marathon/engine/context/context.h"
 #include "core/marathon/engine/instances/tracker.h"
-#include "core/marathon/engine/placement/offer_demand.h"
+#include "core/protocol/api/scheduler.pb.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {

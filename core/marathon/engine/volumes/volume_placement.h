@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/marathon/placement/matcher.h"
+#include "core/marathon/planning/matcher.h"
 #include "core/marathon/state/state.h"
 
 namespace quorate::marathon {

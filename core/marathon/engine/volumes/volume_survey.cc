@@ -6,10 +6,10 @@
 #include <memory>
 #include <utility>
 
-#include "core/marathon/engine/placement/offer_demand.h"
+#include "core/marathon/engine/agents/offer_demand.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
+#include "core/protocol/volumes/channel.h"
 #include "core/scheduler/call_queue.h"
-#include "core/volume_protocol/channel.h"
 
 namespace quorate::marathon {
 namespace {

@@ -13,7 +13,7 @@
 #include <set>
 #include <string>
 
-#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/context/context.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "io/clock.h"
 

@@ -5,14 +5,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/marathon/engine/call_queue.h"
-#include "core/marathon/engine/private_messages.h"
-#include "core/marathon/spec/file_mounts.h"
-#include "core/marathon/spec/id.h"
+#include "core/definitions/spec/file_mounts.h"
+#include "core/definitions/spec/id.h"
+#include "core/marathon/engine/context/call_queue.h"
+#include "core/marathon/engine/context/private_messages.h"
 #include "core/marathon/state/slots.h"
-#include "core/problems/remedies.h"
-#include "core/volume_protocol/inquiry/channel.h"
-#include "core/volume_protocol/inquiry/inquiry.pb.h"
+#include "core/protocol/problems/remedies.h"
+#include "core/protocol/volumes/inquiry.pb.h"
+#include "core/protocol/volumes/inquiry_channel.h"
 
 namespace quorate::marathon {
 namespace {

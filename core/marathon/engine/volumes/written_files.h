@@ -13,8 +13,8 @@
 #include <set>
 #include <string>
 
-#include "core/marathon/engine/context.h"
-#include "core/problems/remedies.h"
+#include "core/marathon/engine/context/context.h"
+#include "core/protocol/problems/remedies.h"
 
 namespace quorate::volumes {
 class Answer;

@@ -11,7 +11,7 @@
 #include <string>
 #include <utility>
 
-#include "core/http/server.h"
+#include "core/base/http/server.h"
 
 namespace quorate::master::testing {
 

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "core/master/options.h"
-#include "core/resources/domain/domain.h"
+#include "core/master/state/options.h"
+#include "core/resources/domain.h"
 #include "core/resources/minimums.h"
 #include "io/status_macros.h"
 

@@ -9,8 +9,8 @@
 
 #include "absl/status/statusor.h"
 #include "core/cli/commands/shell.h"
-#include "core/cli/compose/build_sources.h"
-#include "core/cli/compose/translate.h"
+#include "core/definitions/compose/build_sources.h"
+#include "core/definitions/compose/translate.h"
 #include "prod/event_loop.h"
 
 namespace quorate::prod {

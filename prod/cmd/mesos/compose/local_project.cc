@@ -15,10 +15,10 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "core/cli/compose/names.h"
-#include "core/cli/setup/encoding.h"
+#include "core/definitions/compose/encoding.h"
+#include "core/definitions/compose/names.h"
 #include "io/status_macros.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 

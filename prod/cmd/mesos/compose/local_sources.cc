@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <filesystem>
 
-#include "core/crypto/secret.h"
+#include "core/base/crypto/secret.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/compose/image_builder.h"
 #include "prod/containers/tools/files.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/cli/compose/build_sources.h"
+#include "core/definitions/compose/build_sources.h"
 #include "prod/event_loop.h"
 
 namespace quorate::prod {

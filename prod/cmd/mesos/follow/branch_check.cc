@@ -7,7 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "core/cli/follow/git_rules.h"
+#include "core/cli/deploy/git_rules.h"
 #include "io/status_macros.h"
 
 namespace quorate::prod {

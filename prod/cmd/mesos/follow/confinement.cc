@@ -22,7 +22,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/cli/compose/builders.h"
+#include "core/definitions/compose/builders.h"
 #include "io/status_macros.h"
 #include "prod/containers/tools/files.h"
 

@@ -13,7 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/cli/follow/git_rules.h"
+#include "core/cli/deploy/git_rules.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/follow/branch_check.h"
 #include "prod/cmd/mesos/follow/checkout.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/cli/follow/workspace.h"
+#include "core/cli/deploy/workspace.h"
 #include "prod/event_loop.h"
 
 namespace quorate::prod {

@@ -20,7 +20,7 @@
 #include "prod/cmd/mesos/follow/branch_check.h"
 #include "prod/cmd/mesos/follow/confinement.h"
 #include "prod/cmd/mesos/follow/git_workspace.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {

@@ -3,7 +3,7 @@
 #ifndef QUORATE_PROD_CMD_MESOS_HOSTS_BACKUP_COMMAND_H_
 #define QUORATE_PROD_CMD_MESOS_HOSTS_BACKUP_COMMAND_H_
 
-#include "prod/cmd/mesos/session.h"
+#include "prod/cmd/mesos/session/session.h"
 
 namespace quorate::prod {
 

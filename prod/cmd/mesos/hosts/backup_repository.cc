@@ -14,11 +14,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/auth/key_file.h"
-#include "core/backup/cluster_repository.h"
-#include "core/backup/location.h"
 #include "core/base/outside_call.h"
-#include "core/store/backup_file.h"
+#include "core/coordination/backup/cluster_repository.h"
+#include "core/coordination/backup/location.h"
+#include "core/coordination/store/backup_file.h"
+#include "core/security/auth/key_file.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/backup_command.h"
 #include "prod/cmd/mesos/hosts/client_removal.h"
@@ -26,7 +26,7 @@
 #include "prod/cmd/mesos/hosts/units.h"
 #include "prod/containers/tools/files.h"
 #include "prod/containers/tools/tool_runner.h"
-#include "prod/security/aes_gcm.h"
+#include "prod/platform/security/aes_gcm.h"
 
 namespace quorate::prod {
 namespace {

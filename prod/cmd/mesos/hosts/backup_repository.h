@@ -1,5 +1,5 @@
 // What `mesos backup` and `mesos restore` need of a real host: its keys, its
-// built images, and restic. core/backup has the decisions.
+// built images, and restic. core/coordination/backup has the decisions.
 
 #ifndef QUORATE_PROD_CMD_MESOS_HOSTS_BACKUP_REPOSITORY_H_
 #define QUORATE_PROD_CMD_MESOS_HOSTS_BACKUP_REPOSITORY_H_
@@ -9,7 +9,7 @@
 #include <string>
 
 #include "core/cli/commands/backup_commands.h"
-#include "prod/cmd/mesos/session.h"
+#include "prod/cmd/mesos/session/session.h"
 
 namespace quorate::prod {
 

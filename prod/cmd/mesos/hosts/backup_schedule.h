@@ -9,8 +9,8 @@
 #include <functional>
 #include <string>
 
-#include "core/registry/registrar.h"
-#include "prod/cmd/mesos/session.h"
+#include "core/coordination/registry/registrar.h"
+#include "prod/cmd/mesos/session/session.h"
 
 namespace quorate::prod {
 

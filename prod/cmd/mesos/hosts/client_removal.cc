@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/cli/commands/drain_command.h"
 #include "core/cli/drain/drain_client.h"
-#include "core/client/volumes.h"
-#include "core/problems/remedies.h"
+#include "core/protocol/client/volumes.h"
+#include "core/protocol/problems/remedies.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/own_cluster.h"
 

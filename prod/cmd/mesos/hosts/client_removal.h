@@ -7,9 +7,9 @@
 #include <optional>
 #include <vector>
 
-#include "core/client/hosts.h"
+#include "core/protocol/client/hosts.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
-#include "prod/cmd/mesos/session.h"
+#include "prod/cmd/mesos/session/session.h"
 
 namespace quorate::prod {
 

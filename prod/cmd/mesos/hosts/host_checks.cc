@@ -22,7 +22,7 @@
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/containers/tools/tool_runner.h"
-#include "prod/network/network.h"
+#include "prod/platform/network/network.h"
 
 namespace quorate::prod {
 namespace {

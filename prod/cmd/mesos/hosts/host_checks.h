@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "core/cli/hosts/addresses.h"
-#include "core/settings/values.h"
+#include "core/cli/setup/addresses.h"
+#include "core/hosts/setting_values.h"
 #include "prod/cmd/mesos/hosts/units.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 

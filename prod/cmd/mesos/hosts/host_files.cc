@@ -19,7 +19,7 @@
 #include "absl/strings/str_split.h"
 #include "io/status_macros.h"
 #include "prod/containers/tools/files.h"
-#include "prod/security/secret_files.h"
+#include "prod/platform/security/secret_files.h"
 
 namespace quorate::prod {
 namespace {

@@ -13,7 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "prod/cmd/mesos/hosts/services.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 

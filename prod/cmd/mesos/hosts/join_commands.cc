@@ -10,18 +10,18 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "core/client/cluster.h"
-#include "core/client/hosts.h"
-#include "core/overlay/public_address.h"
-#include "core/problems/remedies.h"
+#include "core/network/addresses/public_address.h"
+#include "core/protocol/client/cluster.h"
+#include "core/protocol/client/hosts.h"
+#include "core/protocol/problems/remedies.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/firewall_notes.h"
 #include "prod/cmd/mesos/hosts/host_checks.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/cmd/mesos/hosts/own_cluster.h"
-#include "prod/cmd/mesos/slow_host.h"
-#include "prod/security/joined_host.h"
-#include "prod/security/secret_files.h"
+#include "prod/cmd/mesos/session/slow_host.h"
+#include "prod/platform/security/joined_host.h"
+#include "prod/platform/security/secret_files.h"
 
 namespace quorate::prod {
 namespace {

@@ -6,9 +6,9 @@
 #include <functional>
 #include <string>
 
-#include "core/settings/values.h"
+#include "core/hosts/setting_values.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
-#include "prod/cmd/mesos/session.h"
+#include "prod/cmd/mesos/session/session.h"
 
 namespace quorate::prod {
 

@@ -10,8 +10,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/cli/table.h"
-#include "core/problems/remedies.h"
+#include "core/base/text/table.h"
+#include "core/protocol/problems/remedies.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/cmd/mesos/hosts/own_cluster.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "prod/cmd/mesos/session.h"
+#include "prod/cmd/mesos/session/session.h"
 
 namespace quorate::prod {
 

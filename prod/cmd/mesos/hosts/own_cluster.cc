@@ -6,14 +6,14 @@
 #include <optional>
 #include <utility>
 
-#include "core/auth/security.h"
 #include "core/cli/setup/settings.h"
-#include "core/client/refusal.h"
 #include "core/hosts/calls.h"
+#include "core/protocol/client/refusal.h"
+#include "core/security/auth/security.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
-#include "prod/cmd/mesos/slow_host.h"
-#include "prod/security/secret_files.h"
+#include "prod/cmd/mesos/session/slow_host.h"
+#include "prod/platform/security/secret_files.h"
 
 namespace quorate::prod {
 namespace {

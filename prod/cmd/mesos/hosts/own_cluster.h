@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "core/auth/security.h"
 #include "core/log/hosts/replica_change.h"
-#include "prod/cmd/mesos/session.h"
+#include "core/security/auth/security.h"
+#include "prod/cmd/mesos/session/session.h"
 #include "prod/environment.h"
 
 namespace quorate::prod {

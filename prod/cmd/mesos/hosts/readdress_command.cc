@@ -8,16 +8,16 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/base/http/url.h"
 #include "core/hosts/address_change.h"
-#include "core/http/url.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/client_removal.h"
 #include "prod/cmd/mesos/hosts/firewall_notes.h"
 #include "prod/cmd/mesos/hosts/host_checks.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/cmd/mesos/hosts/own_cluster.h"
-#include "prod/security/joined_host.h"
-#include "prod/security/secret_files.h"
+#include "prod/platform/security/joined_host.h"
+#include "prod/platform/security/secret_files.h"
 
 namespace quorate::prod {
 namespace {

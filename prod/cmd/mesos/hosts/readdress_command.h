@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "prod/cmd/mesos/session.h"
+#include "prod/cmd/mesos/session/session.h"
 
 namespace quorate::prod {
 

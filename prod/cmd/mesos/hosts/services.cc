@@ -4,10 +4,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/hosts/setting_values.h"
 #include "core/hosts/settings.h"
-#include "core/settings/values.h"
-#include "prod/runtime/posix.h"
-#include "prod/security/joined_host.h"
+#include "prod/platform/runtime/posix.h"
+#include "prod/platform/security/joined_host.h"
 
 namespace quorate::prod {
 namespace {

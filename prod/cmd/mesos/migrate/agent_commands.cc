@@ -11,15 +11,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/cli/table.h"
-#include "core/client/cluster.h"
-#include "core/migration/agent/agent_move.h"
-#include "core/migration/file/mesos_objects.h"
+#include "core/base/text/table.h"
+#include "core/cli/migration/agent/agent_move.h"
+#include "core/cli/migration/file/mesos_objects.h"
+#include "core/protocol/client/cluster.h"
 #include "io/status_macros.h"
 #include "prod/cmd/agent/agent_options.h"
 #include "prod/cmd/mesos/migrate/clusters.h"
 #include "prod/cmd/mesos/migrate/host_cleanup.h"
-#include "prod/disk/disk.h"
+#include "prod/platform/disk/disk.h"
 
 namespace quorate::prod {
 namespace {

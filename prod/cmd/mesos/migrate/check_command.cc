@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "core/migration/check/check.h"
-#include "core/migration/check/report.h"
+#include "core/cli/migration/check/check.h"
+#include "core/cli/migration/check/report.h"
 #include "prod/cmd/mesos/migrate/clusters.h"
 #include "prod/cmd/mesos/migrate/flag_verdicts.h"
 

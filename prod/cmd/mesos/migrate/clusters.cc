@@ -15,15 +15,15 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/client/framework_client.h"
-#include "core/migration/file/records.h"
-#include "core/text/text.h"
+#include "core/base/text/text.h"
+#include "core/cli/migration/file/records.h"
+#include "core/protocol/client/framework_client.h"
 #include "prod/cmd/mesos/migrate/progress_bar.h"
 #include "prod/environment.h"
 #include "prod/options/common.h"
-#include "prod/runtime/posix.h"
-#include "prod/security/secret_files.h"
-#include "prod/tls/flags.h"
+#include "prod/platform/runtime/posix.h"
+#include "prod/platform/security/secret_files.h"
+#include "prod/platform/tls/flags.h"
 
 namespace quorate::prod {
 namespace {

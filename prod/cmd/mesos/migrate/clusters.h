@@ -9,10 +9,10 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "core/client/framework_client.h"
-#include "core/migration/file/export_file.h"
-#include "core/migration/reading/exporter.h"
-#include "prod/cmd/mesos/session.h"
+#include "core/cli/migration/file/export_file.h"
+#include "core/cli/migration/reading/exporter.h"
+#include "core/protocol/client/framework_client.h"
+#include "prod/cmd/mesos/session/session.h"
 
 namespace quorate::prod {
 

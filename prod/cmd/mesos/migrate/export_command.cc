@@ -15,12 +15,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/migration/file/records.h"
-#include "core/text/text.h"
+#include "core/base/text/text.h"
+#include "core/cli/migration/file/records.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/migrate/clusters.h"
-#include "prod/runtime/posix.h"
-#include "prod/security/secret_files.h"
+#include "prod/platform/runtime/posix.h"
+#include "prod/platform/security/secret_files.h"
 
 namespace quorate::prod {
 namespace {

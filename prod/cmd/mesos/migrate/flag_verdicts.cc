@@ -7,9 +7,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "core/cli/migration/file/records.h"
 #include "core/flags/flags.h"
 #include "core/flags/text.h"
-#include "core/migration/file/records.h"
 #include "prod/cmd/agent/isolators.h"
 #include "prod/options/mesos_flags.h"
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "core/migration/check/findings.h"
-#include "core/migration/file/export_file.h"
+#include "core/cli/migration/check/findings.h"
+#include "core/cli/migration/file/export_file.h"
 
 namespace quorate::prod {
 

@@ -8,8 +8,8 @@
 #include "io/status_macros.h"
 #include "prod/containers/containers.h"
 #include "prod/containers/permissions/modes.h"
-#include "prod/disk/disk.h"
-#include "prod/runtime/posix.h"
+#include "prod/platform/disk/disk.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {

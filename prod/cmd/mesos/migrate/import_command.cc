@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/migration/importing/importer.h"
-#include "core/text/text.h"
+#include "core/base/text/text.h"
+#include "core/cli/migration/importing/importer.h"
 #include "prod/cmd/mesos/migrate/clusters.h"
 #include "prod/cmd/mesos/migrate/progress_bar.h"
 

@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/client/cluster.h"
-#include "core/migration/file/records.h"
-#include "core/migration/jobs/job_switch.h"
-#include "core/migration/progress/report.h"
-#include "core/text/text.h"
+#include "core/base/text/text.h"
+#include "core/cli/migration/file/records.h"
+#include "core/cli/migration/jobs/job_switch.h"
+#include "core/cli/migration/progress/report.h"
+#include "core/protocol/client/cluster.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/migrate/clusters.h"
 

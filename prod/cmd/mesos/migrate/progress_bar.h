@@ -8,7 +8,7 @@
 #include <string>
 
 #include "io/clock.h"
-#include "prod/cmd/mesos/session.h"
+#include "prod/cmd/mesos/session/session.h"
 
 namespace quorate::prod {
 

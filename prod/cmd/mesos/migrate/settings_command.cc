@@ -8,11 +8,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "core/migration/agent/lost_settings.h"
-#include "core/migration/progress/commands.h"
-#include "core/text/text.h"
-#include "prod/disk/disk.h"
+#include "core/base/text/text.h"
+#include "core/cli/migration/agent/lost_settings.h"
+#include "core/cli/migration/progress/commands.h"
 #include "prod/options/mesos_flags.h"
+#include "prod/platform/disk/disk.h"
 
 namespace quorate::prod {
 namespace {

@@ -1,0 +1,58 @@
+#include "core/cli/deploy/follower.h"
+
+#include <gtest/gtest.h>
+
+#include "core/protocol/wire/followers.h"
+
+namespace quorate::cli::follow {
+namespace {
+
+using namespace std::chrono_literals;
+
+TEST(ShouldBegin, FollowsTheTable) {
+  const client::Source building = {.state = "deploying", .commit = "a"};
+  const client::Source submitted = {
+      .state = "deploying", .commit = "a", .is_submitted = true};
+  client::Source busy = submitted;
+  busy.is_busy = true;
+  const client::Source failed = {.state = "failed", .commit = "a"};
+  client::Source retried = failed;
+  retried.retries = true;
+  const struct {
+    const char* name;
+    client::Source source;
+    const char* head;
+    std::optional<io::Duration> silence;
+    bool is_pushed;
+    bool begins;
+  } rows[] = {
+      {"a new request", {.state = "waiting"}, "", {}, false, true},
+      {"a correction", failed, "b", {}, false, true},
+      {"a build that advances", building, "b", 10s, true, false},
+      {"a build that hangs", building, "b", 3min, false, true},
+      {"a predecessor's build", building, "b", {}, true, true},
+      {"a long migration", busy, "b", 30min, true, false},
+      {"a deployment that cannot run", submitted, "b", {}, false, true},
+      {"a hook after a failed deployment", failed, "a", {}, true, false},
+      {"a hook after a failed build", retried, "a", {}, true, true},
+      {"a poll after a failed build", retried, "a", {}, false, false}};
+  for (const auto& row : rows) {
+    EXPECT_EQ(ShouldBegin(row.source, row.head, row.silence, row.is_pushed),
+              row.begins)
+        << row.name;
+  }
+}
+
+TEST(LogTail, DropsWholeLinesAndCountsThem) {
+  const std::string line = std::string(wire::kSourceLogBytes / 2, 'x') + "\n";
+  LogTail tail;
+  tail.Append("first\n" + line + line + "last");
+  EXPECT_EQ(tail.text, line + "last");
+  EXPECT_EQ(tail.skipped_lines, 2);
+  tail.Append(std::string(2 * wire::kSourceLogBytes, 'y'));
+  EXPECT_EQ(tail.text.size(), wire::kSourceLogBytes);
+  EXPECT_EQ(tail.skipped_lines, 3);
+}
+
+}  // namespace
+}  // namespace quorate::cli::follow

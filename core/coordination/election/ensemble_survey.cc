@@ -1,0 +1,106 @@
+#include "core/coordination/election/ensemble_survey.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace quorate::election {
+
+// A znode that may not be read exists. Servers before 3.5 have no config, and
+// get the benefit of the doubt.
+void ReadView(io::CoordinationSession& session, const std::string& anchor,
+              std::function<void(ServerView)> done) {
+  const auto has_anchor = std::make_shared<bool>();
+  session.Get(anchor, nullptr, [has_anchor](const auto& znode) {
+    *has_anchor = !absl::IsNotFound(znode.status());
+  });
+  session.Get("/zookeeper/config", nullptr,
+              [has_anchor, done = std::move(done)](const auto& config) {
+                if (absl::IsUnavailable(config.status()) ||
+                    absl::IsAborted(config.status()))
+                  return;
+                done({*has_anchor, !config.ok() || !config->data.empty()});
+              });
+}
+
+std::optional<ServerChoice> ChooseServers(
+    const std::vector<std::string>& listed, const ServerViews& views) {
+  if (views.empty()) return std::nullopt;
+  const auto& [first, best] =
+      *std::ranges::max_element(views, {}, &ServerViews::value_type::second);
+  const size_t servers = std::set(listed.begin(), listed.end()).size();
+  if (!best.is_in_ensemble && 2 * views.size() < servers) return std::nullopt;
+  // Standalone servers share no data, so all clients take the same one.
+  if (!best.is_in_ensemble) return ServerChoice{best, {first}};
+  ServerChoice choice{best, listed};
+  std::erase_if(choice.servers, [&](const std::string& server) {
+    return views.contains(server) && views.at(server) < choice.view;
+  });
+  return choice;
+}
+
+class EnsembleSurvey::Probe final : public io::CoordinationSession::Listener {
+ public:
+  Probe(EnsembleSurvey& survey, io::Coordination& coordination,
+        io::Coordination::Options options)
+      : survey_(survey),
+        coordination_(coordination),
+        options_(std::move(options)) {
+    Open();
+  }
+
+  std::unique_ptr<io::CoordinationSession> session;
+
+ private:
+  // A server whose name is not valid remains without a view.
+  void Open() {
+    auto opened = coordination_.Connect(options_, this);
+    if (opened.ok()) session = *std::move(opened);
+  }
+  void OnConnected(int64_t) override { survey_.Ask(options_.servers.front()); }
+  void OnDisconnected() override {}
+  void OnExpired() override { Open(); }
+  void OnAuthenticationFailed() override {
+    survey_.was_refused_ = true;
+    survey_.on_answer_();
+  }
+
+  EnsembleSurvey& survey_;
+  io::Coordination& coordination_;
+  const io::Coordination::Options options_;
+};
+
+EnsembleSurvey::EnsembleSurvey(io::Environment& environment,
+                               const ZooKeeperUrl& url, std::string anchor,
+                               std::function<void()> on_answer)
+    : anchor_(std::move(anchor)), on_answer_(std::move(on_answer)) {
+  for (const std::string& server : url.servers) {
+    probes_[server] = std::make_unique<Probe>(
+        *this, environment.coordination(),
+        io::Coordination::Options{.servers = {server},
+                                  .credentials = url.credentials});
+  }
+}
+
+EnsembleSurvey::~EnsembleSurvey() = default;
+
+// The anchor may be created during the survey. A server therefore lacks it only
+// if it says so after another has shown it, and after it has caught up.
+void EnsembleSurvey::Ask(const std::string& server) {
+  io::CoordinationSession& session = *probes_.at(server)->session;
+  // This changes nothing, but the reads behind it wait for all earlier writes.
+  session.Multi({{.path = "/"}}, [](const absl::Status&) {});
+  ReadView(session, anchor_,
+           [this, server, had_seen = has_seen_anchor_](ServerView view) {
+             if (!view.has_anchor && had_seen != has_seen_anchor_)
+               return Ask(server);
+             if (view.has_anchor && !std::exchange(has_seen_anchor_, true)) {
+               for (const auto& [other, lacking] : std::exchange(views_, {}))
+                 Ask(other);
+             }
+             views_[server] = view;
+             on_answer_();
+           });
+}
+
+}  // namespace quorate::election

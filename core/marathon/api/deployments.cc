@@ -1,0 +1,163 @@
+#include "core/marathon/http/views/deployments.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/definitions/spec/id.h"
+#include "core/marathon/api/handlers.h"
+#include "core/marathon/http/authorization.h"
+#include "core/marathon/http/call.h"
+#include "core/marathon/http/responses.h"
+#include "core/marathon/http/views/progress.h"
+#include "core/marathon/ingress/parts.h"
+#include "core/marathon/operations/rebalancing.h"
+
+namespace quorate::marathon::handlers {
+namespace {
+
+bool ReadsAllOf(const Call& call, const Change& change) {
+  return MayAllOf(call.caller, rights::Right::kRead, change);
+}
+
+const Deployment* FindDeployment(const Call& call) {
+  const auto it = call.state().deployments.find(call.name);
+  if (it == call.state().deployments.end()) return nullptr;
+  return ReadsAllOf(call, *it->second.plan->change) ? &it->second : nullptr;
+}
+
+// An outcome does not say whose it is. Once its change is no longer kept, any
+// caller that knows its id sees it, but without the reason and the task, which
+// name an app.
+std::optional<DeploymentOutcome> FindOutcome(const Call& call) {
+  const DeploymentOutcome* found = call.state().FindOutcome(call.name);
+  if (found == nullptr) return std::nullopt;
+  for (const ChangePtr& change : call.state().changes) {
+    if (change->version != found->version) continue;
+    return ReadsAllOf(call, *change) ? std::optional(*found) : std::nullopt;
+  }
+  DeploymentOutcome outcome = *found;
+  if (call.Reads(kRootId)) return outcome;
+  outcome.reason = outcome.task_id = outcome.agent_id = "";
+  outcome.codes.clear();
+  return outcome;
+}
+
+http::Response UnknownDeployment(const Call& call) {
+  return MessageResponse(
+      404, absl::StrCat("DeploymentPlan ", call.name, " does not exist"));
+}
+
+}  // namespace
+
+http::Response ListDeployments(const Call& call) {
+  std::vector<const Deployment*> deployments;
+  for (const auto& [id, deployment] : call.state().deployments) {
+    if (ReadsAllOf(call, *deployment.plan->change)) {
+      deployments.push_back(&deployment);
+    }
+  }
+  std::ranges::stable_sort(deployments, {}, [](const Deployment* deployment) {
+    return deployment->plan->change->version;
+  });
+  return ArrayResponse(deployments,
+                       [&](const Deployment* deployment, ObjectWriter& out) {
+                         WriteDeployment(call.state(), *deployment, out);
+                       });
+}
+
+http::Response GetDeployment(const Call& call) {
+  const Deployment* deployment = FindDeployment(call);
+  if (deployment == nullptr) return UnknownDeployment(call);
+  return ObjectResponse([&](ObjectWriter& out) {
+    WriteDeployment(call.state(), *deployment, out);
+  });
+}
+
+http::Response DeleteDeployment(const Call& call) {
+  const Deployment* deployment = FindDeployment(call);
+  if (deployment == nullptr) return UnknownDeployment(call);
+  const Change& change = *deployment->plan->change;
+  const bool rolls_back = !call.query.Flag("force");
+  absl::Status allowed;
+  for (const auto& [id, entry] : change.specs) allowed.Update(Affect(call, id));
+  if (rolls_back) allowed.Update(CheckChange(call, Inverse(change)));
+  if (!allowed.ok()) return ErrorResponse(allowed);
+  if (rolls_back) return Acknowledge(call, call.engine.RollBack(call.name));
+  const absl::Status status = call.engine.Cancel(call.name);
+  return status.ok() ? EmptyResponse(202) : ErrorResponse(status);
+}
+
+http::Response ListQueue(const Call& call) {
+  const std::vector<std::string> embed = call.query.All("embed");
+  const QueueEmbeds embeds{
+      .offers = std::ranges::count(embed, "lastUnusedOffers") > 0,
+      .constraints = std::ranges::count(embed, "unfulfilledConstraints") > 0};
+  std::vector<const Workload*> queued;
+  for (const auto& [id, workload] : call.state().workloads) {
+    if (workload.queue && call.Reads(id)) queued.push_back(&workload);
+  }
+  return ObjectResponse([&](ObjectWriter& out) {
+    out.PutEach("queue", queued, [&](const Workload* one, ObjectWriter& item) {
+      WriteQueueItem(*one, call.clock.Now(), embeds, item);
+    });
+  });
+}
+
+http::Response ResetDelay(const Call& call) {
+  const absl::Status status = call.engine.ResetDelay(call.id);
+  return status.ok() ? EmptyResponse(204) : ErrorResponse(status);
+}
+
+http::Response ListSummaries(const Call& call) {
+  const auto& all = call.state().workloads;
+  std::vector<const Workload*> workloads;
+  for (auto it = all.lower_bound(call.id);
+       it != all.end() && it->first.starts_with(call.id); ++it) {
+    if (IsWithin(it->first, call.id) && call.Reads(it->first)) {
+      workloads.push_back(&it->second);
+    }
+  }
+  std::vector<std::string> ids;
+  for (const Workload* workload : workloads) ids.push_back(workload->id);
+  const WarningsById warnings = WarningsOf(call, ids);
+  if (workloads.empty() && call.catalog().FindGroup(call.id) == nullptr) {
+    return MessageResponse(
+        404, absl::StrCat("There is no app, pod or group '", call.id, "'"));
+  }
+  return ObjectResponse([&](ObjectWriter& out) {
+    out.PutEach("apps", workloads,
+                [&](const Workload* one, ObjectWriter& item) {
+                  WriteSummary(call.engine, call.ingress.floating.ip(), *one,
+                               call.clock.Now(), item, warnings);
+                });
+    out.PutIfSet("crowded", CrowdedAmong(workloads, call.state().agents));
+  });
+}
+
+http::Response GetProgress(const Call& call) {
+  if (const Deployment* deployment = FindDeployment(call)) {
+    const WarningsById warnings =
+        WarningsOf(call, IdsDefinedBy(*deployment->plan->change));
+    return ObjectResponse([&](ObjectWriter& out) {
+      WriteProgress(call.engine, call.ingress.floating.ip(), *deployment,
+                    call.clock.Now(), out, warnings);
+    });
+  }
+  const std::optional<DeploymentOutcome> outcome = FindOutcome(call);
+  if (!outcome) return UnknownDeployment(call);
+  std::vector<std::string> awaited_by;
+  for (const auto& [id, other] : call.state().deployments) {
+    if (other.plan->awaited.contains(outcome->id) &&
+        ReadsAllOf(call, *other.plan->change))
+      awaited_by.push_back(id);
+  }
+  return ObjectResponse([&](ObjectWriter& out) {
+    WriteOutcome(*outcome, out);
+    out.PutIfSet("awaitedBy", awaited_by);
+  });
+}
+
+}  // namespace quorate::marathon::handlers

@@ -1,0 +1,32 @@
+// The views below /v2/quorate, which Marathon does not have: the state of an
+// app, a pod or a deployment in a few fields, with the reason why it waits.
+
+#ifndef QUORATE_CORE_MARATHON_HTTP_VIEWS_PROGRESS_H_
+#define QUORATE_CORE_MARATHON_HTTP_VIEWS_PROGRESS_H_
+
+#include <string>
+
+#include "core/definitions/json/object.h"
+#include "core/marathon/engine/engine.h"
+#include "core/marathon/http/views/warnings.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+// `floating_ip` is the address that the load balancers share, or empty.
+void WriteSummary(const Engine& engine, const std::string& floating_ip,
+                  const Workload& workload, io::Instant now, ObjectWriter& out,
+                  const WarningsById& warnings = {});
+
+void WriteProgress(const Engine& engine, const std::string& floating_ip,
+                   const Deployment& deployment, io::Instant now,
+                   ObjectWriter& out, const WarningsById& warnings = {});
+
+void WriteOutcome(const DeploymentOutcome& outcome, ObjectWriter& out);
+
+struct ServiceVerdict;
+void PutVerdict(const ServiceVerdict& verdict, ObjectWriter& out);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_HTTP_VIEWS_PROGRESS_H_

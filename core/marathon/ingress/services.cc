@@ -1,0 +1,108 @@
+// The list of services that load balancers and name servers follow.
+
+#include "core/marathon/http/views/services.h"
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "core/base/http/url.h"
+#include "core/definitions/spec/id.h"
+#include "core/framework/host/framework_host.h"
+#include "core/marathon/engine/deployments/name_servers.h"
+#include "core/marathon/http/call.h"
+#include "core/marathon/http/responses.h"
+#include "core/marathon/ingress/issuer.h"
+#include "core/marathon/ingress/parts.h"
+#include "core/marathon/ingress/routes.h"
+
+namespace quorate::marathon::handlers {
+namespace {
+
+std::vector<RunSpecPtr> PublishedApps(const Call& call) {
+  const State& state = call.state();
+  std::vector<RunSpecPtr> apps;
+  const auto add = [&](const Workload& workload) {
+    if (!call.caller.May(rights::Right::kMonitor, workload.id)) return;
+    if (RunSpecPtr spec = PublishedDefinition(state, workload))
+      apps.push_back(std::move(spec));
+  };
+  const std::vector<std::string> ids = call.query.All("id");
+  if (ids.empty()) {
+    for (const auto& [id, workload] : state.workloads) add(workload);
+  }
+  for (const std::string& id : std::set(ids.begin(), ids.end())) {
+    if (const Workload* workload = state.FindWorkload(id)) add(*workload);
+  }
+  return apps;
+}
+
+absl::Status NoteNameServer(const Call& call) {
+  const std::optional<std::string> name = call.query.Last("nameServer");
+  if (!name) return absl::OkStatus();
+  int64_t passed = 0;
+  if (name->size() > NameServers::kMaxNameBytes ||
+      !absl::SimpleAtoi(call.query.Last("barrier").value_or(""), &passed)) {
+    return absl::InvalidArgumentError(
+        "'nameServer' may have at most 260 bytes, and needs a number in "
+        "'barrier'");
+  }
+  // One team's server must not delay the deployments of the others.
+  if (call.caller.May(rights::Right::kMonitor, kRootId)) {
+    call.ingress.barriers.OnReport(*name, passed);
+    // A server that other hosts can ask ends its name with @ADDRESS.
+    const std::string address = name->substr(name->rfind('@') + 1);
+    if (http::IsIpv4Address(address))
+      call.ingress.name_servers.NoteNameServer(address);
+  }
+  return absl::OkStatus();
+}
+
+// A load balancer that starts later must also try an unproven service.
+void AskForProbes(const Call& call, const RunSpec& app, ObjectWriter& out) {
+  const Workload* workload = call.state().FindWorkload(app.id);
+  if (workload != nullptr && workload->deployment_id.empty() &&
+      workload->service_record.unproven)
+    out.Put("deploying", app.version);
+}
+
+}  // namespace
+
+http::Response ListServices(const Call& call) {
+  if (const absl::Status noted = NoteNameServer(call); !noted.ok()) {
+    return MessageResponse(400, noted.message());
+  }
+  const std::vector<RunSpecPtr> apps = PublishedApps(call);
+  const bool with_instances = call.query.Last("embed") == "instances";
+  return ObjectResponse([&](ObjectWriter& out) {
+    out.Put("frameworkName", call.engine.options().framework_name);
+    out.Put("barrier", call.ingress.barriers.latest_barrier());
+    if (call.ingress.issuer)
+      out.PutIfSet("certificates", call.ingress.issuer->digest());
+    if (const std::string& ip = call.ingress.floating.ip(); !ip.empty()) {
+      out.Put("floatingAddress", ip);
+      // A load balancer takes part once it finds itself among the peers.
+      out.Put("floatingPeers", call.ingress.floating.is_withheld()
+                                   ? std::vector<std::string>()
+                                   : call.ingress.balancers.Addresses());
+    }
+    out.Put("marathonIp", call.shell.options().advertise.ip);
+    if (const io::Endpoint& master = call.engine.master_endpoint();
+        !master.ip.empty()) {
+      out.Put("master", master.ToString());
+    }
+    if (with_instances) out.Put("agents", call.engine.GetAgentAddresses());
+    if (with_instances) out.Put("servers", call.engine.ServerAddresses());
+    out.PutEach("services", apps,
+                [&](const RunSpecPtr& app, ObjectWriter& item) {
+                  WriteService(call.state(), *app, item);
+                  AskForProbes(call, *app, item);
+                  if (!with_instances) return;
+                  PutServiceInstances(call.state(), *app, item);
+                });
+  });
+}
+
+}  // namespace quorate::marathon::handlers

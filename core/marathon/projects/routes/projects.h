@@ -1,0 +1,32 @@
+// The routes of Compose projects, and of rollbacks.
+
+#ifndef QUORATE_CORE_MARATHON_PROJECTS_ROUTES_PROJECTS_H_
+#define QUORATE_CORE_MARATHON_PROJECTS_ROUTES_PROJECTS_H_
+
+#include "core/base/http/message.h"
+
+namespace quorate::marathon {
+
+struct Call;
+
+namespace handlers {
+
+http::Response ListProjects(const Call& call);
+http::Response LookUpHostPaths(const Call& call);
+http::Response LookUpImages(const Call& call);
+http::Response PutProject(const Call& call);
+http::Response StopProject(const Call& call);
+http::Response StartProject(const Call& call);
+http::Response RestartProject(const Call& call);
+http::Response RenewLease(const Call& call);
+
+http::Response ListRevisions(const Call& call);
+http::Response GetRollback(const Call& call);
+// Whether a rollback of `id` would restore a version, and pass its checks.
+bool CanRestoreEarlierVersion(const Call& reader, const std::string& id);
+http::Response PostRollback(const Call& call);
+
+}  // namespace handlers
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_PROJECTS_ROUTES_PROJECTS_H_

@@ -1,0 +1,211 @@
+// One model of what the user has asked for and has been told. Steps (steps.h)
+// change it, and the same promises hold for all of its objects:
+//
+// 1. A process starts or ends only for a cause: a command or a fault.
+// 2. Every acknowledged row is in its volume, and a restore gives the moment
+//    that was asked for (data.h).
+// 3. Names and ports lead to the instances that serve, and a planned change
+//    refuses no call (traffic.h). No file ends a site unnoticed (clients.h).
+// 4. A command takes effect wholly or not at all. Exit status 0 means wholly, a
+//    refusal means not at all, and the cause of a failure is true (causes.h).
+// 5. At a checkpoint, all work has ended, and the API and the hosts show the
+//    model. What the user was promised can be redeemed (phases.h).
+//
+// It keeps the states that the commands so far may have left, and learns which
+// one it is when the cluster is at rest. A specification predicts the history
+// of each project, and so where a rollback leads (history.h).
+
+#ifndef QUORATE_SIM_USER_MODEL_MODEL_H_
+#define QUORATE_SIM_USER_MODEL_MODEL_H_
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sim/cluster/frameworks/api_client.h"
+#include "sim/cluster/stack/other_balancer.h"
+#include "sim/cluster/stack/stack.h"
+#include "sim/user/model/ambush.h"
+#include "sim/user/model/causes.h"
+#include "sim/user/model/clients.h"
+#include "sim/user/model/data.h"
+#include "sim/user/model/followed.h"
+#include "sim/user/model/project.h"
+#include "sim/user/model/traffic.h"
+
+namespace quorate::sim::stack::model {
+
+// The period of every schedule.
+inline constexpr io::Duration kPeriod = 60s;
+
+struct Secret {
+  int current = 0;  // The values are ascending numbers. 0 stands for none.
+  int deleted = 0;  // The value that was deleted last.
+  // Until when a new process may get each value.
+  std::map<int, io::Instant> valid_until;
+  bool is_known = true;  // No command about it has failed.
+};
+
+struct Job {
+  std::set<int> releases = {0};  // The possible ones. 0 stands for no job.
+  io::Instant changed;
+  io::Instant last_run;  // That of a possible release.
+};
+
+// The user dana, whom the administrator changes.
+struct Account {
+  // These are Authorization headers, and empty unless they are surely valid.
+  std::string password = LoginOf("dana");
+  std::string session;
+  std::string token;
+  std::string token_id;
+  std::vector<std::string> ended;
+  std::optional<bool> is_in_team = false;
+  std::optional<io::Instant> changed;
+};
+
+class SpareHost;
+
+class Model {
+ public:
+  // `stack` outlives the model.
+  explicit Model(Stack& stack);
+  ~Model();
+
+  // Makes the choices and commands of one step independent of all others. A
+  // careful user has all rights, and waits for each command.
+  void BeginStep(std::unique_ptr<io::Random> random, bool is_careful);
+
+  // The choices of a step. Both bounds of Draw are included.
+  int Draw(int least, int most);
+  bool Chance(int percent) { return Draw(0, 99) < percent; }
+  template <typename T>
+  T OneOf(const std::vector<T>& values) {
+    return values[random_->Below(values.size())];
+  }
+  io::Duration Seconds(int least, int most) { return Draw(least, most) * 1s; }
+  io::Duration AnyOutage() {
+    return Chance(50) ? Seconds(1, 10) : Seconds(10, is_short() ? 25 : 120);
+  }
+  // Whether an object gets an attribute that the knob steps-attributes allows.
+  bool Has(const std::string& attribute, int percent);
+  // The same for the variants of steps, which need the knob steps-variants.
+  bool HasVariant(const std::string& variant, int percent) {
+    return Knob("steps-variants") != 0 && Has(variant, percent);
+  }
+  io::Random& random() { return *random_; }
+  Project& AnyProject() { return projects[random_->Below(projects.size())]; }
+  AgentNode& AnyHost() { return *OneOf(stack.product.cluster.agents()); }
+  Node& AnyProgram();  // Leaders and agents are likelier.
+  // These return "" or null if nothing fits.
+  std::string AnyService(const Project& project);
+  Volume* AnyVolume(const std::function<bool(const Volume&)>& fits = nullptr);
+  const Instance* AnyProcess();
+
+  // Runs `mesos LINE`. If it fails, its cause must be among `facts` or those of
+  // the whole cluster. In some steps the user has no rights, and it must fail.
+  Exit Run(const std::string& line, Facts facts = 0,
+           const std::string& input = "");
+  bool Succeeds(const std::string& line, Facts facts = 0,
+                const std::string& input = "") {
+    return Run(line, facts, input).status.ok();
+  }
+  // The same, for a command that waits for a server. If the step overlaps the
+  // next one, the user does not wait, and the result is false.
+  bool Completes(const std::string& line, Facts facts);
+  // A request to Marathon. The result is null if it fails.
+  json::Value Ask(const std::string& target, const std::string& method = "GET",
+                  const std::string& body = "");
+  json::Value AskMaster(const std::string& target);
+  // The ids of the project's running deployments, if Marathon answers.
+  std::optional<std::vector<std::string>> Deployments(const Project& project);
+  // Marathon's entries for the copies of a volume.
+  std::vector<json::Value> Copies(const std::string& volume);
+
+  Project& ProjectOf(const std::string& id);
+  // The processes of that app or project have a cause to start or end.
+  void Disturb(const std::string& app);
+  void Disturb(Project& project);
+  // Restarts a program at once, which gives no process such a cause.
+  void Restart(Node& node);
+  // Whether no fault since the last calm can have kept news from that host.
+  bool IsInTouch(const Host& host) const {
+    return !out_of_touch.contains(host.ip()) && !stack.faults.IsLost(host);
+  }
+  // The user has broken something, and `facts` hold until a checkpoint calls
+  // `repair`.
+  void Obstruct(Facts facts, std::function<void()> repair);
+  Facts Obstructions() const;
+
+  // Adds a line to the list of the run's steps.
+  void Note(const std::string& line);
+  int Knob(const char* name) const {
+    return static_cast<int>(stack.plan.at(name));
+  }
+  io::Instant now() const { return stack.world.now(); }
+  io::Instant step_began() const { return step_began_; }
+  bool is_short() const { return Knob("steps-short") != 0; }
+  bool is_careful() const { return is_careful_; }
+  bool overlaps() const { return overlaps_; }
+  bool is_authorized() const { return is_authorized_; }
+
+  Stack& stack;
+  Checks checks;
+  std::vector<Project> projects;
+  int last_release = 0;
+  Programs programs;
+  Data data;
+  Traffic traffic;
+  Clients clients{stack, checks, programs};
+  Ambush ambush{*this};
+  Followed followed{GitServer(stack)};
+  Account account;
+  ApiClient client;  // For requests to one particular server.
+  std::map<std::string, Secret> secrets;  // By the project's name.
+  std::map<std::string, Job> jobs;        // By name.
+  // Whether each of the administrator's entries exists, if that is known.
+  std::map<size_t, std::optional<bool>> entries;
+  json::Value::Array shown_events;
+  std::vector<std::pair<Facts, std::function<void()>>> repairs;
+  std::set<std::string> out_of_touch;  // Addresses.
+  std::set<std::string>
+      dead_hosts;             // Those whose volumes are yet to be given up.
+  io::Instant obstructed_at;  // When an obstruction last began or ended.
+  std::string last_output;
+  bool was_refused = false;  // The last command claims to have changed nothing.
+  bool has_master_failed = false;
+  std::vector<std::shared_ptr<SpareHost>> spares;
+  std::unique_ptr<OtherBalancer> other_balancer;
+  bool has_former_server = false;  // It boots at the next checkpoint.
+  bool has_transfers = false;      // Some command may have begun one.
+  // A restored Marathon opens no volume until every host has listed its copies.
+  bool awaits_volume_lists = false;
+  // It is called at every tick, and must not run the world.
+  std::function<void()> on_tick;
+
+ private:
+  // Half of the choices prefer the app and the host of the one before, so that
+  // steps meet.
+  template <typename T>
+  T* Choose(std::vector<T*> all);
+  void OnFault(const Host* node, FaultInjector::Report::Effect effect);
+
+  std::unique_ptr<io::Random> random_;
+  const Instance* chosen_ = nullptr;
+  io::Instant step_began_;
+  std::string place_of_fault_;  // The address of the latest one.
+  bool is_careful_ = true;
+  bool overlaps_ = false;
+  bool is_authorized_ = true;
+  bool is_restarting_ = false;
+  OpenSpan step_;
+};
+
+}  // namespace quorate::sim::stack::model
+
+#endif  // QUORATE_SIM_USER_MODEL_MODEL_H_

@@ -1,0 +1,73 @@
+// The steps of a run: what the user does, and what goes wrong. A step takes any
+// object of the model that fits, in whatever state that is.
+//
+//   bool Scale(Model& m) {
+//     Project& project = m.AnyProject();
+//     const std::string name = m.AnyService(project);
+//     if (name.empty()) return false;
+//     Apply(m, project, {"scale " + project.IdOf(name) + " 2", effect,
+//     {name}}); return true;
+//   }
+
+#ifndef QUORATE_SIM_USER_MODEL_STEPS_H_
+#define QUORATE_SIM_USER_MODEL_STEPS_H_
+
+#include <vector>
+
+#include "sim/user/model/changes.h"
+#include "sim/user/model/edits.h"
+#include "sim/user/model/model.h"
+#include "sim/user/model/observation.h"
+
+namespace quorate::sim::stack::model {
+
+struct Step {
+  const char* knob;  // Its value is the step's weight.
+  int weight;        // In the plans that have this step.
+  // Returns false, and has done nothing, if no object fits.
+  bool (*run)(Model& model);
+};
+
+std::vector<Step> ProjectSteps();
+std::vector<Step> CommitSteps();
+std::vector<Step> VolumeSteps();
+std::vector<Step> ClusterBackupSteps();
+std::vector<Step> SecretSteps();
+std::vector<Step> JobSteps();
+std::vector<Step> FaultSteps();
+std::vector<Step> HostSteps();
+std::vector<Step> MasterHostSteps();
+std::vector<Step> UserSteps();
+std::vector<Step> AdminSteps();
+std::vector<Step> MistakeSteps();
+std::vector<Step> ZooKeeperSteps();
+
+// Lets steps-skip-days pass after the last audit.
+void SkipDays(Model& m);
+
+// The phases use these parts of the steps.
+bool TakeDown(Model& m, Project& project);  // The result is that of Apply.
+void StallMarathons(Model& m, io::Duration time);
+bool PromoteCanaries(Model& m, Project& project);
+// If `is_agent_sound`, the process must return although the cluster is not
+// calm.
+bool CrashAnyProcess(Model& m, bool is_agent_sound);
+// Restores a drawn backup or kept copy, and returns to a drawn version.
+void RedeemData(Model& m);
+void RedeemVersion(Model& m);
+void UndoUpgrade(Model& m, Project& project, const std::string& id);
+void RunRebalance(Model& m, const std::string& line, Facts facts);
+// The volume may return to its latest backup, on another host.
+void PermitRestoreOfLost(Model& m, Volume& volume);
+void ReplaceReplica(Model& m, Volume& volume, bool forces);
+void CheckFileSecrets(Model& m);
+void CheckKeptBackups(Model& m);
+void CheckEntries(Model& m);
+// Another step may remove the entry of that name.
+void DoubtEntry(Model& m, const std::string& name);
+// Waits until all servers can know of the last change of the account.
+void CheckLogins(Model& m);
+
+}  // namespace quorate::sim::stack::model
+
+#endif  // QUORATE_SIM_USER_MODEL_STEPS_H_
