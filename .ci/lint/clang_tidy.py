@@ -41,7 +41,7 @@ _NOT_CODE = r"^(#include \"|#(ifndef|define|endif  //) QUORATE_| *//|$)"
 # These only concern the output or the build's precompiled headers, which belong
 # to another version of clang.
 _DROPPED = {"-MD", "-Werror", "-fcolor-diagnostics", "-fno-exceptions", "-O0",
-            "-Os", "-U_FORTIFY_SOURCE", "-Wno-deprecated-declarations"}
+            "-Os", "-Oz", "-U_FORTIFY_SOURCE", "-Wno-deprecated-declarations"}
 _DROPPED_WITH_VALUE = {"-MF", "-o", "-c", "-include-pch", "-isysroot",
                        "-Xclang"}
 _LINE_MARKER = re.compile(r'^#line 1 "(.*)"$', re.MULTILINE)
