@@ -168,12 +168,15 @@ class Version33Test(Version32Test):
                 https://{self.site.ip(self.host)}:5050{records.SCHEDULE.path}
             mesos backup --if_due""")
 
-    def assert_the_old_backups_expire(self, backups=1):
+    def run_the_schedules(self, backups):
         """Each schedule keeps one backup, and the volume's is soon due."""
         self.host.run("systemctl stop mesos-backup.timer; "
                       "systemctl start mesos-backup")
         for _ in range(backups):
             self.back_up_the_cluster()
+
+    def assert_the_old_backups_expire(self):
+        self.run_the_schedules(backups=1)
         eventually(lambda: self.assertEqual(
             self.snapshots() & self.old_snapshots, set()), 400)
         self.assertEqual(len(self.old_snapshots), 2)
@@ -193,8 +196,12 @@ class Version33Test(Version32Test):
         super().test_a_new_host_restores_the_backups()
         founded.run(self.host, "mesos volume restore blog --backup=latest")
         self.site.use_blog(self.host)
-        # The first two remove nothing, since the original may still run.
-        self.assert_the_old_backups_expire(backups=3)
+        # The old backups do not say how long their schedule keeps them.
+        self.run_the_schedules(backups=4)
+        eventually(lambda: self.assertEqual(
+            set(map(os.path.dirname, self.snapshots() - self.old_snapshots)),
+            set(map(os.path.dirname, self.old_snapshots))), 400)
+        self.assertLess(self.old_snapshots, self.snapshots())
 
     def test_a_new_host_restores_the_file(self):
         self.boot(2, "srv root")
