@@ -39,7 +39,8 @@ class RoundTest(unittest.TestCase):
         self.enterContext(contextlib.chdir(directory))
         release_checks.BAZEL = "./dev"
         pathlib.Path("dev").write_text(DEV)
-        self.commit("""git init -q; chmod +x dev; mkdir -p core/base/build .cache
+        self.commit("""git init -q; chmod +x dev
+            mkdir -p core/base/build .cache
             echo .cache >.gitignore; echo '"1.0"' >core/base/build/release.h""")
 
     def test_a_hunt_passes_once_its_failures_are_listed(self):

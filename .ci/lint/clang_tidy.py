@@ -8,7 +8,8 @@ The files of a unit are checked together, as they are compiled. A unit that
 was clean is skipped until one of its files, a header of ours that they include,
 the configuration, a library or the tool changes. Run from the repository's
 root. With CLANG_TIDY_PLAN=PLAN in the environment, Bazel is not needed. A plan
-with --unreleased covers only the files whose code differs from the last release.
+with --unreleased covers only the files whose code has changed since the last
+release.
 """
 
 import collections
@@ -49,7 +50,8 @@ _LINE_MARKER = re.compile(r'^#line 1 "(.*)"$', re.MULTILINE)
 # files that include them anyway.
 _HEAVY = ("absl/status/statusor.h", "google/protobuf/message.h",
           "core/protocol/api/mesos.pb.h", "core/protocol/api/master.pb.h",
-          "core/protocol/api/scheduler.pb.h", "core/coordination/registry/registry.pb.h",
+          "core/protocol/api/scheduler.pb.h",
+          "core/coordination/registry/registry.pb.h",
           "core/log/paxos/log.pb.h", "gtest/gtest.h")
 # These come with any of them.
 _COMMON = ("absl/strings/match.h", "absl/strings/numbers.h",

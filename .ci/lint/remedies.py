@@ -1,6 +1,7 @@
 """Checks the `mesos` commands that messages name, with their verbs and flags.
 
-A command that the program completes must come from core/protocol/problems/remedies.h,
+A command that the program completes must come from
+core/protocol/problems/remedies.h,
 and through AdviceUnless if its precondition may fail.
 
 usage: remedies.py FLAGS_PAGE SOURCE...

@@ -24,7 +24,7 @@ class DeterminismTest(unittest.TestCase):
             with self.subTest(text):
                 self.assertEqual(rules(text), {rule})
                 self.assertEqual(rules(text, "sim/world/world.cc"), {rule})
-                self.assertEqual(rules(text, "prod/platform/runtime/event_loop.cc"), set())
+                self.assertEqual(rules(text, "prod/program.cc"), set())
 
     def assert_passes(self, *texts):
         for text in texts:

@@ -24,14 +24,17 @@ import tempfile
 EXCUSED = pathlib.Path("scenarios/tools/unexecuted.txt")
 # Not what headers hold: it is compiled into those that use it, which have no
 # counters.
-JUDGED = re.compile(r"core/(log/(paxos|storage|node)|registry)/\w+\.cc$"
+JUDGED = re.compile(r"core/(log/(paxos|storage|node)|coordination/registry)"
+                    r"/(?!registry_backup)\w+\.cc$"
                     r"|core/agent/\w+/"
                     r"(checkpoint|records|recover|recovery|run_log"
                     r"|status_updates|store|updates)\.cc$")
 # Findings here are counted and reported, and do not fail the run.
 MEASURED = re.compile(
-    r"core/(agent/(checkpoint|command_tasks|operations|secrets|v0)|auth/tokens"
-    r"|master/(operations|secrets|tokens)|discovery|dns|v0)/\w+\.cc$"
+    r"core/(agent/(checkpoint|command_tasks|operations)|security/auth/tokens"
+    r"|master/secrets|network/(discovery|dns)|framework/v0)/\w+\.cc$"
+    r"|core/agent/(launch_steps/secrets|http/executor_(gateway|session))\w*\.cc$"
+    r"|core/master/(tasks/operation|auth/(registry_token|ticket|token))\w*\.cc$"
     r"|core/framework/executor/(recorded_task|stand_in|task_records)\.cc$")
 NOT_JUDGED = re.compile(r"_test\.cc$")
 # Planted bugs, which `./dev sim --mutations` runs, and what a check would say.

@@ -4,7 +4,8 @@
 
 The archive has each framework's work directory and backup, a ZooKeeper with the
 same state, and in contents.json the answers that a later release must give.
-An export of the cluster goes to OUTPUT.jsonl, for core/cli/migration/file/testdata.
+An export of the cluster goes to OUTPUT.jsonl, for
+core/cli/migration/file/testdata.
 """
 
 import json

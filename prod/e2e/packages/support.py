@@ -19,8 +19,8 @@ from prod.local import http_client
 _T = TypeVar("_T")
 # With the programs, these are all the files that a build gets to see.
 _SOURCES = ("CHANGELOG.md LICENSE docs/tutorial.md prod/cmd/haproxy/*.sh "
-            "prod/packaging/deb/**/* prod/examples/postgres/* prod/packaging/manual/*.py "
-            "prod/packaging/monitoring/*")
+            "prod/packaging/deb/**/* prod/examples/postgres/* "
+            "prod/packaging/manual/*.py prod/packaging/monitoring/*")
 _KEEP_UNUSED_SECONDS = 24 * 3600
 
 

@@ -17,7 +17,8 @@ import sys
 import tempfile
 from collections.abc import Iterator
 
-from prod.packaging.deb import image, libraries, repository, stage, tarball, version
+from prod.packaging.deb import (
+    image, libraries, repository, stage, tarball, version)
 from prod.packaging.deb.target import NATIVE, Target
 from prod.packaging.manual import help_text
 

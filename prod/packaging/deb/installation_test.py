@@ -18,7 +18,8 @@ class InstallationTest(unittest.TestCase):
     def release(self, output):
         with testing.signing_key() as key:
             return subprocess.check_output(
-                [sys.executable, "-m", "prod.packaging.deb.release", "--key=" + key,
+                [sys.executable, "-m", "prod.packaging.deb.release",
+                 "--key=" + key,
                  "--output=%s" % output, "--native-only", "--fast",
                  "--binaries=%s" % (RUNFILES / "prod")], text=True)
 

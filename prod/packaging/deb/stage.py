@@ -44,7 +44,7 @@ _FOR_OTHERS = {
         "lib/systemd/system/docker-registry.service.d/50-quorate.conf",
     "quorate.needrestart": "etc/needrestart/conf.d/quorate.conf",
 }
-# The files of prod/packaging/monitoring, by their directory in quorate-monitoring.
+# The files of prod/packaging/monitoring, by their directory in the package.
 _MONITORING = {
     "etc/quorate/monitoring": ("prometheus.yml", "targets.yml", "rules.yml",
                                "rules_test.yml"),

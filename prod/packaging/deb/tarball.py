@@ -70,7 +70,8 @@ def build(source: pathlib.Path, stage: pathlib.Path, output: pathlib.Path,
     with tempfile.TemporaryDirectory() as directory:
         root = pathlib.Path(directory, name)
         merge(source, stage, root)
-        shutil.copyfile(source / "prod/packaging/deb/install.sh", root / "install.sh")
+        shutil.copyfile(source / "prod/packaging/deb/install.sh",
+                        root / "install.sh")
         (root / "install.sh").chmod(0o755)
         # It is installed too, for --uninstall.
         shutil.copy(root / "install.sh", root / PREFIX / "share/quorate")

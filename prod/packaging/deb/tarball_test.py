@@ -152,7 +152,8 @@ class TarballTest(unittest.TestCase):
             with self.subTest(package, version=version, running=running):
                 self.stub_systemd(running)
                 done = subprocess.run(
-                    ["sh", "prod/packaging/deb/debian/quorate.preinst", "upgrade",
+                    ["sh", "prod/packaging/deb/debian/quorate.preinst",
+                     "upgrade",
                      version], text=True, capture_output=True,
                     env={"PATH": "%s:%s" % (self.directory, os.defpath),
                          "DPKG_ROOT": str(self.root),
@@ -171,7 +172,8 @@ class TarballTest(unittest.TestCase):
     def test_the_debian_package_is_refused_while_the_tarball_is_installed(self):
         def preinst():
             return subprocess.run(
-                ["sh", "prod/packaging/deb/debian/quorate.preinst", "install"], text=True,
+                ["sh", "prod/packaging/deb/debian/quorate.preinst", "install"],
+                text=True,
                 env={"DPKG_ROOT": str(self.root)}, capture_output=True)
 
         self.run_script()

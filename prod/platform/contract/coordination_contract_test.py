@@ -62,7 +62,8 @@ class CoordinationContractTest(unittest.TestCase):
         with requests:
             with theirs:
                 program = subprocess.Popen(
-                    [pathlib.Path.cwd() / "prod/platform/contract/coordination_contract"],
+                    [pathlib.Path.cwd() /
+                     "prod/platform/contract/coordination_contract"],
                     env=dict(
                         os.environ,
                         QUORATE_TEST_ZOOKEEPER=",".join(
