@@ -123,10 +123,22 @@ void LosePortToOtherProject(Site& site) {
   site.expected.taken_ports.insert(port);
 }
 
+// The commit changes nothing until the project is started.
+void PushWhileHeld(Site& site) {
+  const File file = Upgraded(site, "api", {.is_built = true});
+  site.Push(file, {});
+  site.stack.world.RunFor(1min);
+  site.Compare();
+  site.Run("start site", site.expected.Start());
+  site.expected.Push(file);
+  site.EndBuilds();
+}
+
 // The next command meets the build of the first, while the second waits.
 void PushTwoCommits(Site& site) {
   site.EndBuilds();
   if (!IsSound(site)) return;
+  if (site.expected.HoldsCommits()) return PushWhileHeld(site);
   const File first = Upgraded(site, "api", {.is_built = true});
   const File second = Upgraded(site, "api", {.is_built = true});
   site.Push(first, {.build_time = 50s}, "deploying");
@@ -137,6 +149,7 @@ void PushTwoCommits(Site& site) {
 
 void PushBrokenCommit(Site& site) {
   site.EndBuilds();
+  if (site.expected.HoldsCommits()) return PushWhileHeld(site);
   site.Push(Upgraded(site, "api", {.is_built = true}), {.failing_builds = 99},
             "failed");
   site.expected.PushBroken();

@@ -99,6 +99,7 @@ int Project::Restart() const { return IsStopped() ? kRefused : kSucceeded; }
 int Project::Stop() {
   if (current == 0) return kRefused;
   if (!IsStopped()) CancelCommits();
+  was_followed_at_stop_ = is_followed_;
   for (auto& [name, service] : services) {
     if (service.exists && service.replicas > 0)
       service.stopped_with = std::exchange(service.replicas, 0);
@@ -238,6 +239,18 @@ void Project::ServeLate() {
 }
 
 // The commits between the first and the last are never built.
+void Project::Push(const File& file) {
+  is_followed_ = true;
+  commits_.push_back(file);
+}
+
+bool Project::HoldsCommits() const {
+  return was_followed_at_stop_ &&
+         std::ranges::any_of(services, [](const auto& each) {
+           return each.second.exists && each.second.stopped_with > 0;
+         });
+}
+
 void Project::EndBuilds() {
   const std::vector<File> commits = std::exchange(commits_, {});
   if (commits.empty()) return;

@@ -101,9 +101,9 @@ class Project {
   // The failed services begin to serve.
   void ServeLate();
   // A commit is pushed. Its build lasts until EndBuilds.
-  void Push(const File& file) { commits_.push_back(file); }
+  void Push(const File& file);
   // A commit is pushed whose builds fail, and are repeated.
-  void PushBroken() { has_attempts_left_ = true; }
+  void PushBroken() { is_followed_ = has_attempts_left_ = true; }
   void EndBuilds();
 
   // The file that describes the present revisions.
@@ -112,6 +112,8 @@ class Project {
   bool HasFailed(const std::string& name) const;
   bool IsStopped() const;
   bool HasCommitUnderWay() const;
+  // After `mesos stop`, commits wait until every service has been started.
+  bool HoldsCommits() const;
   // The rows of `mesos history`, as in "3 from 2 current, 2 interrupted, 1".
   std::string History() const;
 
@@ -139,6 +141,8 @@ class Project {
 
   std::vector<File> commits_;  // The first is being built.
   bool has_attempts_left_ = false;
+  bool is_followed_ = false;
+  bool was_followed_at_stop_ = false;
 };
 
 }  // namespace quorate::sim::specification
