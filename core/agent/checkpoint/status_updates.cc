@@ -9,7 +9,7 @@
 
 namespace quorate::agent {
 
-using Kind = StatusUpdates::Output::Kind;
+using OutputKind = StatusUpdates::Output::Kind;
 
 const StatusUpdates::Pending* StatusUpdates::FindPending(
     const State& state, absl::string_view uuid) {
@@ -24,8 +24,8 @@ bool StatusUpdates::IsAcknowledged(const State& state, absl::string_view uuid) {
                    uuid) != state.acknowledged.end();
 }
 
-uint64_t StatusUpdates::Persist(State& state, Kind kind, SharedUpdate update,
-                                Outputs* out) {
+uint64_t StatusUpdates::Persist(State& state, OutputKind kind,
+                                SharedUpdate update, Outputs* out) {
   if (!state.checkpointed) return 0;
   state.last_write = ++last_write_;
   out->push_back(
@@ -48,12 +48,13 @@ absl::Status StatusUpdates::OnUpdate(io::Instant now,
           absl::StrCat("task '", update->stream.task_id, "' has ", kMaxPending,
                        " status updates that wait for acknowledgement"));
     }
-    write = Persist(state, Kind::kPersistUpdate, update, out);
+    write = Persist(state, OutputKind::kPersistUpdate, update, out);
     state.pending.push_back({update, write});
     state.ended = update->terminal;
     if (state.pending.size() == 1 && !paused_) Forward(now, *it, out);
   }
-  out->push_back({.kind = Kind::kAccepted, .update = update, .after = write});
+  out->push_back(
+      {.kind = OutputKind::kAccepted, .update = update, .after = write});
   return absl::OkStatus();
 }
 
@@ -69,11 +70,12 @@ absl::Status StatusUpdates::OnAcknowledgement(io::Instant now,
   State& state = it->second;
   const SharedUpdate front = state.pending.front().update;
   const uint64_t write =
-      Persist(state, Kind::kPersistAcknowledgement, front, out);
+      Persist(state, OutputKind::kPersistAcknowledgement, front, out);
   PopFront(state);
   SetDue(*it, std::nullopt);
   if (front->terminal) {
-    out->push_back({.kind = Kind::kFinished, .update = front, .after = write});
+    out->push_back(
+        {.kind = OutputKind::kFinished, .update = front, .after = write});
     RememberFormer(state);
     streams_.erase(it);
   } else if (!state.pending.empty() && !paused_) {
@@ -107,7 +109,7 @@ void StatusUpdates::Forward(io::Instant now, Streams::value_type& entry,
   State& state = entry.second;
   // The output waits for all writes of the stream, so that it cannot overtake
   // an acknowledgement that is not durable yet.
-  out->push_back({.kind = Kind::kForward,
+  out->push_back({.kind = OutputKind::kForward,
                   .update = state.pending.front().update,
                   .after = state.last_write});
   state.forwarded = now;
