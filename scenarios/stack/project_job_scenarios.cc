@@ -166,7 +166,7 @@ SCENARIO(Commands, TheDeletionOfAJobAwaitsItsRun) {
   }
 }
 
-SCENARIO(ProjectJobs, HaveEndedWhenTheirServiceIsDeleted) {
+SCENARIO(ProjectJobs, HaveEndedWhenTheirServiceIsStoppedOrDeleted) {
   NightlySite s(world);
   const std::string web = s.kiosk.Service("web", "sleep 1000000", "init: true");
   const std::string nightly =
@@ -176,7 +176,8 @@ SCENARIO(ProjectJobs, HaveEndedWhenTheirServiceIsDeleted) {
     return !s.stack.instances.Running("nightly@kiosk").empty();
   };
   for (const std::string way :
-       {"delete /kiosk/nightly", "down kiosk", "delete --group kiosk", ""}) {
+       {"stop kiosk", "stop kiosk/nightly", "delete /kiosk/nightly",
+        "down kiosk", "delete --group kiosk", ""}) {
     s.Check(s.kiosk.Deploy(web + nightly));
     s.Check(s.kiosk.Run("run job:nightly@kiosk --detach"));
     EXPECT_SOON(runs(), 1min);

@@ -29,6 +29,7 @@
 #include "core/chronos/job/json_field.h"
 #include "core/framework/host/request_audit.h"
 #include "core/protocol/client/codes.h"
+#include "core/protocol/problems/remedies.h"
 #include "core/protocol/wire/names.h"
 #include "io/status_macros.h"
 
@@ -41,14 +42,29 @@ absl::Status NoSuchJobError(absl::string_view name) {
       {client::kUnknownJobCode});
 }
 
-// Whether a task of the deleted job `name` has not ended. Its id has the form
-// "ct:TIME:ATTEMPT:NAME:ARGUMENTS".
-bool HasOrphanOf(const JobTable& table, absl::string_view name) {
-  return std::ranges::any_of(table.orphans(), [&](const auto& orphan) {
-    const std::vector<absl::string_view> parts =
-        absl::StrSplit(orphan.first, ':');
-    return parts.size() > 3 && parts[3] == name;
-  });
+// The agent of a task of the deleted job `name` that has not ended, or null. A
+// task's id has the form "ct:TIME:ATTEMPT:NAME:ARGUMENTS".
+const std::string* AgentWithOrphanOf(const JobTable& table,
+                                     absl::string_view name) {
+  for (const auto& [task_id, agent_id] : table.orphans()) {
+    const std::vector<absl::string_view> parts = absl::StrSplit(task_id, ':');
+    if (parts.size() > 3 && parts[3] == name) return &agent_id;
+  }
+  return nullptr;
+}
+
+// Only our own route for runs says more than the original Chronos.
+absl::Status MissingJobError(const JobTable& table, absl::string_view name,
+                             absl::string_view pattern) {
+  const std::string* agent_id = AgentWithOrphanOf(table, name);
+  if (agent_id == nullptr || !absl::EndsWith(pattern, "/runs"))
+    return NoSuchJobError(name);
+  return client::WithCodes(
+      absl::NotFoundError(absl::StrCat(
+          "job ", Quoted(name), " is deleted, but its run has not ended yet; ",
+          "if the agent ", *agent_id, " is off for good, run ",
+          problems::Advice(problems::Remedy::kGiveUpAgent, *agent_id))),
+      {client::kUnknownJobCode, client::kRunsStoppingCode});
 }
 
 // An error is the caller's fault and becomes a 400, as in the original, or
@@ -455,11 +471,8 @@ http::Response Dispatch(absl::string_view path, ApiCall call) {
     const bool names_job = absl::StrContains(route.pattern, "{job}");
     if (names_job && method != "GET") call.affected = {call.segment};
     absl::Status status = call.caller.Check(route.need, call.segment);
-    if (status.ok() && names_job && call.job == nullptr) {
-      status = NoSuchJobError(*segment);
-      if (HasOrphanOf(call.engine.table(), *segment))
-        status = client::WithCodes(status, {client::kRunsStoppingCode});
-    }
+    if (status.ok() && names_job && call.job == nullptr)
+      status = MissingJobError(call.engine.table(), *segment, route.pattern);
     if (status.ok()) return ResponseOf(route.handle(call));
     // A later route may still match: /job/stat/runs for a job named "stat".
     refusal.Update(status);

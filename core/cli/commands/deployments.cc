@@ -11,7 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/base/text/table.h"
-#include "core/cli/commands/deleted_jobs.h"
+#include "core/cli/commands/ending_runs.h"
 #include "core/cli/tasks/log_reader.h"
 #include "core/cli/workloads/line_splitter.h"
 #include "core/definitions/json/object.h"
@@ -90,13 +90,30 @@ class StepDisplay {
   std::vector<std::pair<std::string, std::string>> apps_;
 };
 
-std::vector<std::string> JobsDeletedBy(const DeployResult& result) {
+std::vector<std::string> JobsWhere(bool client::Change::* ends_runs,
+                                   const DeployResult& result) {
   std::vector<std::string> jobs;
   const auto plan = client::As<client::DryRun>(result.dry_run);
   for (const client::Change& change : plan.changes) {
-    if (change.deletes_job) jobs.push_back(wire::JobOfService(change.id));
+    if (change.*ends_runs) jobs.push_back(wire::JobOfService(change.id));
   }
   return jobs;
+}
+
+// Waits for the runs of the jobs that a deployment has deleted or stopped.
+void AwaitJobsOf(Session& session, const DeployOptions& options,
+                 io::Instant began, DeployResult& result) {
+  const auto deleted = JobsWhere(&client::Change::deletes_job, result);
+  const auto stopped = JobsWhere(&client::Change::stops_job, result);
+  // A project keeps its jobs until its new version is verified.
+  if ((deleted.empty() && stopped.empty()) ||
+      result.kind != DeployResult::Kind::kSucceeded ||
+      AwaitsItsPromotion(session, result.deployment_id) ||
+      session.FindChronos() == nullptr)
+    return;
+  AwaitEndOfDeletedJobs(session, deleted, options, began, result);
+  if (result.kind == DeployResult::Kind::kSucceeded)
+    AwaitEndOfStoppedJobs(session, stopped, options, began, result);
 }
 
 }  // namespace
@@ -156,12 +173,7 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
     if (result) break;
     ShowFailedTask(session, crashes.front().task_id, crashes.front().agent_id);
   }
-  // A project keeps its jobs until its new version is verified.
-  if (const auto jobs = JobsDeletedBy(*result);
-      !jobs.empty() && result->kind == DeployResult::Kind::kSucceeded &&
-      !AwaitsItsPromotion(session, result->deployment_id) &&
-      session.FindChronos() != nullptr)
-    AwaitEndOfDeletedJobs(session, jobs, options, began, *result);
+  AwaitJobsOf(session, options, began, *result);
   if (result->kind != DeployResult::Kind::kSucceeded)
     session.Because(result->codes);
   if (result->kind == DeployResult::Kind::kError) session.Fail(result->message);

@@ -71,6 +71,7 @@ void Change::Read(const Field& in) {
   in.Optional("fields", fields);
   in.Optional("warnings", warnings);
   in.Optional("deletesJob", deletes_job);
+  in.Optional("stopsJob", stops_job);
 }
 
 void StepAction::Read(const Field& in) {

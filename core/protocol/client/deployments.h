@@ -119,6 +119,7 @@ struct Change {
   std::vector<std::string> warnings;
   // It ends the job of a scheduled service. Release 3.5 does not say.
   bool deletes_job = false;
+  bool stops_job = false;
 
   bool DestroysVolumes() const {
     return resident && kind == "delete" && volume_retention_seconds == 0;

@@ -51,6 +51,9 @@ void WriteSpecChange(const std::pair<const std::string, SpecChange>& item,
   if (entry.before && IsScheduled(*entry.before) &&
       !(entry.after && IsScheduled(*entry.after)))
     out.Put("deletesJob", true);
+  else if (entry.before && IsScheduled(*entry.before) &&
+           entry.before->instances > 0 && entry.after->instances == 0)
+    out.Put("stopsJob", true);
 }
 
 // Empty if the change only gives the group a new version.

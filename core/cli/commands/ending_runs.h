@@ -1,8 +1,8 @@
-// Waits until the runs of deleted jobs have ended. Chronos forgets such a job
-// at once, and stops its tasks afterwards.
+// Waits until the runs of deleted or stopped jobs have ended. Chronos forgets
+// or disables such a job at once, and stops its tasks afterwards.
 
-#ifndef QUORATE_CORE_CLI_COMMANDS_DELETED_JOBS_H_
-#define QUORATE_CORE_CLI_COMMANDS_DELETED_JOBS_H_
+#ifndef QUORATE_CORE_CLI_COMMANDS_ENDING_RUNS_H_
+#define QUORATE_CORE_CLI_COMMANDS_ENDING_RUNS_H_
 
 #include <string>
 #include <vector>
@@ -22,6 +22,12 @@ void AwaitEndOfDeletedJobs(Session& session,
                            const DeployOptions& options, io::Instant began,
                            DeployResult& result);
 
+// The same for the jobs of scheduled services that were stopped.
+void AwaitEndOfStoppedJobs(Session& session,
+                           const std::vector<std::string>& jobs,
+                           const DeployOptions& options, io::Instant began,
+                           DeployResult& result);
+
 }  // namespace quorate::cli::commands
 
-#endif  // QUORATE_CORE_CLI_COMMANDS_DELETED_JOBS_H_
+#endif  // QUORATE_CORE_CLI_COMMANDS_ENDING_RUNS_H_
