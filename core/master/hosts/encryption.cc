@@ -40,7 +40,7 @@ std::optional<EncryptionWait> FindMissingAgent(
   for (const TunnelHost& host : hosts) {
     if (host.report == nullptr)
       return EncryptionWait{"the agent of " + host.name +
-                            " is not connected; start it"};
+                            " is not connected; start or retire it"};
     if (!host.report->has_encryption())
       return EncryptionWait{"the agent of " + host.name +
                             " runs 3.5; upgrade it"};
@@ -90,8 +90,11 @@ EncryptionStep NextEncryptionStep(const EncryptionFacts& facts) {
   if (!facts.flag.value_or(EncryptsByDefault(facts))) return {};
   const bool sends = facts.stored.encrypted();
   std::vector<TunnelHost> hosts = facts.hosts;
-  std::erase_if(hosts, [](const TunnelHost& host) {
-    return !host.reachable ||
+  // A host that has missed the trial could return to a network that it cannot
+  // join, so only the operator's flag passes over it.
+  const bool awaits_all = !sends && !facts.flag;
+  std::erase_if(hosts, [&](const TunnelHost& host) {
+    return (!host.reachable && !awaits_all) ||
            (host.report != nullptr && host.report->encryption().exempt());
   });
   if (sends && !facts.stored.encryption_pending()) return {.encrypted = true};

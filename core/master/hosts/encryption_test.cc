@@ -63,6 +63,14 @@ TEST_F(EncryptionTest, OnlySeveralHostsWithAPublicOneEncryptUnasked) {
   EXPECT_EQ(Advance(), "switching");
 }
 
+TEST_F(EncryptionTest, AnUnreachableHostDelaysTheUnaskedSwitch) {
+  facts_.hosts.push_back({.name = "away", .reachable = false});
+  EXPECT_EQ(Advance(), "trying");
+  EXPECT_NE(step_.obstacle.find("away is not connected"), std::string::npos);
+  facts_.flag = true;
+  EXPECT_EQ(Advance(), "switching");
+}
+
 TEST_F(EncryptionTest, ANetworkWithoutHostsEncryptsAtOnce) {
   facts_.hosts.clear();
   facts_.flag = true;
