@@ -238,8 +238,7 @@ void TreeCompleter::AddLineage(const RunSpecPtr& current, bool is_unfinished) {
   }
   Revision& head = tree_.all.at(tree_.head);
   if (unsized_.contains(tree_.head) &&
-      (!workload_->deployment_id.empty() ||
-       workload_->service_record.unproven || is_unfinished))
+      (workload_->service_record.unproven || is_unfinished))
     head.outcome = Revision::Outcome::kPending;
   tree_.is_returning = false;
   for (const auto& [key, each] : workload_->instances.all())
@@ -332,6 +331,12 @@ std::vector<std::pair<int64_t, bool>> VersionsByLineage(
 // Returns whether the tree has changed.
 bool CompleteTree(const store::State& stored, State& state,
                   const std::string& id, Project& project) {
+  // No workload is locked yet, because the deployments resume later.
+  const auto is_deploying = [&] {
+    return std::ranges::any_of(state.deployments, [&](const auto& each) {
+      return each.second.plan->change->specs.contains(id);
+    });
+  };
   const RunSpecPtr current = state.catalog.FindSpec(id);
   const Workload* workload = state.FindWorkload(id);
   RevisionTree& tree = state.revisions[id];
@@ -340,7 +345,8 @@ bool CompleteTree(const store::State& stored, State& state,
   const bool is_outdated =
       current && (tree.is_deleted || tree.latest != current->version);
   if (is_outdated)
-    completer.AddLineage(current, IsListedAsUnfinished(stored, current));
+    completer.AddLineage(
+        current, is_deploying() || IsListedAsUnfinished(stored, current));
   tree.is_deleted = !current;
   std::optional<RevisionId> later;
   for (const auto& [number, is_ancestor] : VersionsByLineage(project)) {
@@ -348,8 +354,7 @@ bool CompleteTree(const store::State& stored, State& state,
     if (!version.services.contains(id)) continue;
     const RunSpecPtr& spec = version.services.at(id);
     const bool is_head = number == project.current && current &&
-                         workload->deployment_id.empty() &&
-                         !ConfigDiffers(*spec, *current);
+                         !is_deploying() && !ConfigDiffers(*spec, *current);
     RevisionId& revision = version.revisions[id];
     if (!tree.all.contains(revision)) {
       revision =
