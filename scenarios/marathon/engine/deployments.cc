@@ -359,30 +359,20 @@ void RenameOnAFullCluster(User& u) {
 void RenameBesideAPort(User& u) {
   App old("old");
   App renamed("new");
-  const int kind = u.Draw(0, 3);
-  const bool is_broken = kind == 0;
-  const bool has_own_port = kind == 1;
-  if (has_own_port) renamed.script = StrCat("echo $PORT0; ", kForever);
+  if (u.Draw(0, 3) == 1) renamed.script = StrCat("echo $PORT0; ", kForever);
   const std::string host = u.AnyAgent().ip();
   u.AwaitEnd(u.PutGroup({old.PinTo(host)}));
   const Task& first = u.AnyTask(old);
   const std::string deployment = u.PutGroup({renamed.PinTo(host)}, kVerify);
   u.Await(
       [&] {
-        for (const Task* task : u.tasks.Running(renamed)) {
-          if (is_broken || u.tasks.Count(old) > 0) u.tasks.Crash(*task);
-        }
+        for (const Task* task : u.tasks.Running(renamed)) u.tasks.Crash(*task);
         return !u.IsRunning(deployment);
       },
       1min, "a rename ends");
-  u.Require(first.runs() == has_own_port,
-            "an omitted app yields only if it may hold the port");
-  if (is_broken || has_own_port) {
-    u.AwaitRollback(deployment, "TASK_FAILED");
-    return u.RequireDeployed(old);
-  }
-  u.AwaitEnd(deployment);
-  u.RequireDeployed(renamed);
+  u.Require(first.runs(), "an omitted app is not stopped on suspicion");
+  u.AwaitRollback(deployment, "TASK_FAILED");
+  u.RequireDeployed(old);
 }
 
 void PullBeforeAStop(User& u) {
