@@ -119,6 +119,9 @@ std::string DrainAgent(Session& session, DrainFlags flags) {
   if (absl::IsNotFound(found.status()) && flags.now && flags.client.mark_gone) {
     // A framework may still wait for a task on an agent that the masters have
     // forgotten. They refuse whatever is not an agent's id.
+    RequireConsent(session, "The masters know no agent " +
+                                Printable(flags.client.agent) +
+                                ", so check that id for a mistake.");
     DrainClient::Options mark = flags.client;
     mark.action = DrainClient::Action::kMarkGone;
     const auto marked = session.Master(ChangeRequest(mark));

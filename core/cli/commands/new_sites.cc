@@ -107,8 +107,9 @@ void NewSites::AwaitCertificates(DeployResult& result) {
       result.kind = DeployResult::Kind::kFailed;
       result.codes = {client::kUnfinishedCode};
       result.message =
-          "the services run, but a new site answers 503 until it has a "
-          "certificate. Marathon orders that once the cause below is gone, "
+          "the services run, but a new site has no certificate, and answers "
+          "503 unless the load balancers have one of their own. Marathon "
+          "orders it once the cause below is gone, "
           "without another deployment; 'mesos https' shows the state." +
           causes;
       return;

@@ -104,11 +104,15 @@ std::string HomeReason(const State& state, const Workload& workload) {
       found, "run $", problems::Remedy::kReactivateHost, host);
   if (remedy.empty())
     remedy = found.silent_host ? "start that host" : "make room there";
+  // Retiring a host that works would end its other services too.
+  const std::string way_out =
+      found.silent_host
+          ? StrCat("give up the host and the change by running ",
+                   problems::Advice(problems::Remedy::kGiveUpAgent, id),
+                   " with --leave_volumes")
+          : "give up the change with a constraint that excludes that host";
   return StrCat("it continues a mounted file that it has changed on ", host,
-                "; ", remedy,
-                ", or give up the host and the change by running ",
-                problems::Advice(problems::Remedy::kGiveUpAgent, id),
-                " with --leave_volumes");
+                "; ", remedy, ", or ", way_out);
 }
 
 // Says where the volumes of the waiting instances are, and how to reach them.
