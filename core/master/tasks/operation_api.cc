@@ -16,25 +16,27 @@
 namespace quorate::master {
 namespace {
 
-using mesos::v1::master::Call;
+using MasterCall = mesos::v1::master::Call;
 using Info = Operations::Info;
 using SchedulerCall = mesos::v1::scheduler::Call;
 
 constexpr struct {
-  Call::Type type;
+  MasterCall::Type type;
   const char* path;  // Of the classic endpoint; null if there is none.
   const char* help;
 } kCalls[] = {
-    {Call::RESERVE_RESOURCES, "/reserve",
+    {MasterCall::RESERVE_RESOURCES, "/reserve",
      "Reserves resources of an agent for a role."},
-    {Call::UNRESERVE_RESOURCES, "/unreserve",
+    {MasterCall::UNRESERVE_RESOURCES, "/unreserve",
      "Removes a dynamic reservation from an agent."},
-    {Call::CREATE_VOLUMES, "/create-volumes",
+    {MasterCall::CREATE_VOLUMES, "/create-volumes",
      "Creates persistent volumes on reserved disk."},
-    {Call::DESTROY_VOLUMES, "/destroy-volumes",
+    {MasterCall::DESTROY_VOLUMES, "/destroy-volumes",
      "Destroys persistent volumes and deletes their data."},
-    {Call::GROW_VOLUME, nullptr, "Adds reserved disk to a persistent volume."},
-    {Call::SHRINK_VOLUME, nullptr, "Takes disk from a persistent volume."},
+    {MasterCall::GROW_VOLUME, nullptr,
+     "Adds reserved disk to a persistent volume."},
+    {MasterCall::SHRINK_VOLUME, nullptr,
+     "Takes disk from a persistent volume."},
 };
 
 // Returns the agent's id; nothing if the call lacks its body or the id.
@@ -45,38 +47,38 @@ std::optional<std::string> AgentOf(const Body& body) {
 }
 
 // Fills `info`, and returns as AgentOf.
-std::optional<std::string> ToOperation(const Call& call, Info& info) {
+std::optional<std::string> ToOperation(const MasterCall& call, Info& info) {
   switch (call.type()) {
-    case Call::RESERVE_RESOURCES:
+    case MasterCall::RESERVE_RESOURCES:
       info.set_type(Info::RESERVE);
       *info.mutable_reserve()->mutable_source() =
           call.reserve_resources().source();
       *info.mutable_reserve()->mutable_resources() =
           call.reserve_resources().resources();
       return AgentOf(call.reserve_resources());
-    case Call::UNRESERVE_RESOURCES:
+    case MasterCall::UNRESERVE_RESOURCES:
       info.set_type(Info::UNRESERVE);
       *info.mutable_unreserve()->mutable_resources() =
           call.unreserve_resources().resources();
       return AgentOf(call.unreserve_resources());
-    case Call::CREATE_VOLUMES:
+    case MasterCall::CREATE_VOLUMES:
       info.set_type(Info::CREATE);
       *info.mutable_create()->mutable_volumes() =
           call.create_volumes().volumes();
       return AgentOf(call.create_volumes());
-    case Call::DESTROY_VOLUMES:
+    case MasterCall::DESTROY_VOLUMES:
       info.set_type(Info::DESTROY);
       *info.mutable_destroy()->mutable_volumes() =
           call.destroy_volumes().volumes();
       return AgentOf(call.destroy_volumes());
-    case Call::GROW_VOLUME:
+    case MasterCall::GROW_VOLUME:
       info.set_type(Info::GROW_VOLUME);
       *info.mutable_grow_volume()->mutable_volume() =
           call.grow_volume().volume();
       *info.mutable_grow_volume()->mutable_addition() =
           call.grow_volume().addition();
       return AgentOf(call.grow_volume());
-    case Call::SHRINK_VOLUME:
+    case MasterCall::SHRINK_VOLUME:
       info.set_type(Info::SHRINK_VOLUME);
       *info.mutable_shrink_volume()->mutable_volume() =
           call.shrink_volume().volume();
@@ -89,14 +91,14 @@ std::optional<std::string> ToOperation(const Call& call, Info& info) {
 }
 
 void Apply(Operations& operations, const http::Request& request,
-           const Call& call, http::Responder responder) {
+           const MasterCall& call, http::Responder responder) {
   auto done = ReplyWithOutcome(std::move(responder), 202);
   Info info;
   const std::optional<std::string> agent_id = ToOperation(call, info);
   if (!agent_id) {
     return done(absl::InvalidArgumentError(
         absl::StrCat("Failed to validate master::Call: Expecting '",
-                     absl::AsciiStrToLower(Call::Type_Name(call.type())),
+                     absl::AsciiStrToLower(MasterCall::Type_Name(call.type())),
                      ".agent_id' to be present")));
   }
   operations.ApplyForOperator(*agent_id, info, request.principal.value_or(""),
@@ -148,7 +150,7 @@ void Reconcile(Context& context, Operations& operations, Framework& framework,
 void AddOperationApi(Dispatch& dispatch, Context& context,
                      Operations& operations) {
   const auto apply = [&operations](const http::Request& request,
-                                   const Call& call, api::MediaType,
+                                   const MasterCall& call, api::MediaType,
                                    http::Responder responder) {
     Apply(operations, request, call, std::move(responder));
   };
@@ -157,9 +159,9 @@ void AddOperationApi(Dispatch& dispatch, Context& context,
     if (path != nullptr) AddClassicRoute(dispatch, path, help, apply);
   }
   dispatch.AddOperatorCall(
-      Call::GET_OPERATIONS,
+      MasterCall::GET_OPERATIONS,
       "Lists the operations that are pending or not yet acknowledged.",
-      [&context](const http::Request& request, const Call&,
+      [&context](const http::Request& request, const MasterCall&,
                  api::MediaType accept, http::Responder responder) {
         responder.Send(EncodeReply(
             accept, GetOperations(context.cluster, auth::ViewFilter(request))));
