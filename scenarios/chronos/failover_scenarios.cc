@@ -231,6 +231,8 @@ SCENARIO(Chronos, AJobThatIsCreatedAgainWaitsForItsFormerRun) {
   sim::AgentNode& agent = AwaitAgentOf(world, c, "job");
   c.cluster.Cut({agent}, c.cluster.Others(agent));
   REQUIRE_NOW(c.user.Call("DELETE", "/job/job").status == 204);
+  EXPECT_NOW(absl::StrContains(c.user.Call("GET", "/job/job/runs").body,
+                               agent.id() + " --mark_gone --now'"));
   c.group.AwaitLeader().Kill();
   c.user.AddPeriodic("job", 1, 60s, "'command':'true'");
   world.RunFor(5min);
