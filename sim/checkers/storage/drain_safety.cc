@@ -26,7 +26,9 @@ std::set<std::string> GrantsOf(const master::Master& master,
     for (const std::string& id : tasks) {
       // An agent that restarts may report again an end that was acknowledged.
       if (master::IsTerminal(records.at(id).info.state())) continue;
-      if (std::ranges::count(records.at(id).info.labels().labels(),
+      mesos::v1::Task task;
+      records.at(id).info.Unpack(&task);
+      if (std::ranges::count(task.labels().labels(),
                              std::string(volumes::kVolumeReader),
                              &mesos::v1::Label::key) > 0)
         continue;
