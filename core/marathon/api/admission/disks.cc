@@ -17,7 +17,10 @@ void CheckFullDisks(Review& review) {
         entry.after->instances == 0 || !HasLocalData(*entry.after))
       continue;
     for (const auto& [instance_id, instance] : workload->instances.all()) {
-      if (!review.volume_survey.HasFullDisk(instance.agent->id)) continue;
+      // The last measurement of a silent host is not what keeps it down.
+      if (!review.volume_survey.HasFullDisk(instance.agent->id) ||
+          review.state.agents.IsSilent(instance.agent->id))
+        continue;
       const std::string text =
           absl::StrCat("The disk of ", instance.agent->name(),
                        " is full, so its instance there could not start again; "
