@@ -47,6 +47,7 @@ void CheckCredentials(absl::string_view text) {
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace quorate::auth;
+  namespace crypto = quorate::crypto;
   const absl::string_view text(reinterpret_cast<const char*>(data), size);
   CheckAcls(text);
   CheckCredentials(text);
