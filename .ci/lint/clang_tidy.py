@@ -38,7 +38,7 @@ RELEASES = pathlib.Path("CHANGELOG.md")
 
 _INCLUDE = re.compile(rb'^\s*#\s*include\s*["<]([^">]+)', re.MULTILINE)
 # The lines that change when files move: includes, guards and comments.
-_NOT_CODE = r"^(#include \"|#(ifndef|define|endif  //) QUORATE_| *//|$)"
+_NOT_CODE = '^(#include "|#(ifndef|define|endif  //) QUORATE_| *//|\n)'
 # These only concern the output or the build's precompiled headers, which belong
 # to another version of clang.
 _DROPPED = {"-MD", "-Werror", "-fcolor-diagnostics", "-fno-exceptions", "-O0",
