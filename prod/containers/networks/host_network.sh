@@ -190,11 +190,9 @@ make_way() {
   [ "$new_wireguard" = none ] || require_udp_port $((new_port + 1)) qwg
   if [ "$table $device $port $mac $gateway" = "$1 $2 $3 $4 $5" ] &&
     [ "$wireguard" != "$new_wireguard" ] && has_link "$device"; then
-    # Only encryption changes. Without a source of its own, the tunnel takes that
-    # of each peer's route, and so works before and after the peers are changed.
-    own=$6
-    [ "$new_wireguard" = none ] || own=0.0.0.0
-    ip link set "$device" type vxlan local "$own"
+    # Only encryption changes, so all but the tunnel stays. Its source cannot be
+    # changed in place: recent kernels then drop the packets with a group policy.
+    ip link delete "$device"
     return
   fi
   printf '%s\n' "$guard_rules" | rehearse up "$range" "$mtu" "$stored_key" "$@"
