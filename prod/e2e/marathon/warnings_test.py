@@ -149,7 +149,7 @@ class WarningsTest(MarathonTest):
         deploy("/srv/row", "--replace-volumes")
 
     @rights.needs("mounts")
-    def test_the_command_of_3_1_can_still_replace_a_volume(self):
+    def test_no_client_replaces_a_volume_by_mistake(self):
         def service(volume):
             return sleeper(
                 "/shop/db", labels={"QUORATE_COMPOSE_SERVICE": "db"},
@@ -167,7 +167,7 @@ class WarningsTest(MarathonTest):
                        service("row"))
             self.call(*request, 409, Accept="application/json",
                       User_Agent="curl")
-            self.call(*request, 200, Accept="application/json")
+            self.call(*request, 409, Accept="application/json")
 
     def test_the_checks_cope_with_definitions_that_are_not_valid(self):
         app = exposed("a", QUORATE_COMPOSE_SERVICE="a", HAPROXY_0_PORT="81")

@@ -99,11 +99,14 @@ class Commands(unittest.TestCase):
         failed = threading.Event()
 
         def lead_and_fail(path):
+            if path == "/maintenance/drains":
+                return 501, "the command runs the steps"
             if path == "/api/v1":
                 failed.set()
             if failed.is_set():
                 return 503, "stopping"
-            return 200, leading if path == "/quorum" else {"agents": [agent]}
+            return 200, leading if path == "/quorum" else {
+                "agents": [agent], "operations": []}
 
         def take_over(path):
             failed.wait(60)
