@@ -192,7 +192,14 @@ make_way() {
     [ "$wireguard" != "$new_wireguard" ] && has_link "$device"; then
     # Only encryption changes, so all but the tunnel stays. Its source cannot be
     # changed in place: recent kernels then drop the packets with a group policy.
-    ip link delete "$device"
+    # Packets are dropped meanwhile, so that their senders repeat them.
+    ip -force -batch - <<END
+route replace blackhole $range metric 1
+link delete $device
+link add $device address $mac up type vxlan id 1 local $6 dstport $port nolearning gbp
+route replace $range dev $device
+route delete blackhole $range metric 1
+END
     return
   fi
   printf '%s\n' "$guard_rules" | rehearse up "$range" "$mtu" "$stored_key" "$@"
