@@ -13,7 +13,7 @@ from prod.e2e.harness.harness import await_true
 from prod.e2e.images.single_agent import isolate_or_skip
 from prod.local import http_client
 
-STRANGER, BALANCER, TRUSTED = ("198.51.100.%d" % i for i in (1, 2, 3))
+OUTSIDER, BALANCER, TRUSTED = ("198.51.100.%d" % i for i in (1, 2, 3))
 DROP = ("table ip test { chain block { type filter hook input priority 0; "
         "iifname %s udp dport %d drop; }; }")
 
@@ -28,7 +28,7 @@ def setUpModule():
     isolate_or_skip()
     hosts.require()
     on(hosts.OPERATOR, "ip route add 203.0.113.0/24 dev bridge0")
-    for address in STRANGER, BALANCER, TRUSTED:
+    for address in OUTSIDER, BALANCER, TRUSTED:
         on(hosts.OPERATOR, f"ip address add {address} dev lo")
 
 
@@ -148,10 +148,10 @@ class PublicTest(unittest.TestCase):
             labels={"HAPROXY_GROUP": "none",
                     "HAPROXY_0_BASIC_AUTH": "ann:$5$salt$" + "a" * 43})
         net.deploy(app)
-        await_true("it is closed", lambda: not admits(STRANGER))
+        await_true("it is closed", lambda: not admits(OUTSIDER))
         self.assertTrue(admits(hosts.OPERATOR_IP))
         self.assertTrue(admits(TRUSTED))
-        self.assertTrue(admits(STRANGER, agent.port))
+        self.assertTrue(admits(OUTSIDER, agent.port))
         self.assertFalse(admits(BALANCER))
 
         # A standby passes on the report of a load balancer in this way.
@@ -162,14 +162,14 @@ class PublicTest(unittest.TestCase):
         await_true("the load balancer is admitted", lambda: admits(BALANCER))
 
         on(agent.host, "nft flush ruleset")
-        await_true("it is closed again", lambda: not admits(STRANGER))
+        await_true("it is closed again", lambda: not admits(OUTSIDER))
         agent.kill()
-        self.assertFalse(admits(STRANGER))
+        self.assertFalse(admits(OUTSIDER))
         net.master.restart(trusted_networks=None)
         agent.start()
         await_true("the agent has the new list", lambda: not admits(TRUSTED))
         self.assertTrue(admits(BALANCER))
-        self.assertFalse(admits(STRANGER))
+        self.assertFalse(admits(OUTSIDER))
 
         net.call("DELETE", "/v2/apps/locked")
         await_true("the rules are gone",
