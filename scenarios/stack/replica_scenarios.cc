@@ -61,6 +61,8 @@ struct LedgerSite {
 
   sim::Node& HostOf(int index) {
     const auto& agents = stack.product.cluster.agents();
+    // An extra fault may have ended the member, and any host then serves.
+    if (db.Member(index) == nullptr) return *agents.front();
     return **std::find(agents.begin(), agents.end(), db.Member(index)->host);
   }
 
