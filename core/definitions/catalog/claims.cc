@@ -103,7 +103,6 @@ std::string NameClaimOf(const std::string& id) {
 }
 
 Version ClaimedSince(const RunSpec& spec, const std::string& claim) {
-  if (spec.contested_claims.empty()) return spec.claims_since;
   const auto it = spec.contested_claims.find(ContestKey(claim));
   return it == spec.contested_claims.end() ? Version() : it->second;
 }

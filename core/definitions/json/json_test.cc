@@ -1,3 +1,4 @@
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -114,6 +115,19 @@ TEST(StoredForm, ReadsFormatOne) {
   ASSERT_TRUE(spec.ok()) << spec.status();
   EXPECT_EQ((*spec)->instances, 3);
   EXPECT_EQ(EncodeSpec(**spec), kStoredApp);
+}
+
+TEST(StoredForm, GivesEachClaimTheOnlyTimeOfAnOlderRecord) {
+  TestCatalog catalog;
+  ASSERT_EQ(catalog.PostApp("{'id':'a','cmd':'true','labels':{'HAPROXY_GROUP':"
+                            "'external','HAPROXY_0_VHOST':'a.test'}}"),
+            "ok");
+  RunSpec spec = *catalog.catalog().FindSpec("/a");
+  EXPECT_TRUE(DecodeSpec(EncodeSpec(spec)).value()->contested_claims.empty());
+  const Version since = spec.claims_since = spec.version;
+  const std::map<std::string, Version> expected = {
+      {"a.test/", since}, {"name", since}, {"port 10000", since}};
+  EXPECT_EQ(DecodeSpec(EncodeSpec(spec)).value()->contested_claims, expected);
 }
 
 TEST(StoredForm, RejectsDamageAndNewerFormats) {

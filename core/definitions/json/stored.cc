@@ -2,15 +2,18 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/json/value.h"
+#include "core/definitions/catalog/claims.h"
 #include "core/definitions/json/field.h"
 #include "core/definitions/json/object.h"
 #include "core/definitions/json/read.h"
 #include "core/definitions/json/write.h"
+#include "core/network/discovery/service.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {
@@ -33,6 +36,14 @@ void WriteStoredSpec(const RunSpec& spec, ObjectWriter& out) {
   }
 }
 
+// Release 3.0 stored one time for all claims of a definition.
+void DateOlderClaims(RunSpec& spec) {
+  if (spec.claims_since == Version() || !spec.contested_claims.empty()) return;
+  for (const std::string& claim : ClaimsOf(spec))
+    spec.contested_claims[claim] = spec.claims_since;
+  spec.contested_claims[discovery::kNameClaim] = spec.claims_since;
+}
+
 RunSpecPtr ReadStoredSpec(const Field& record) {
   const bool is_pod = record["pod"].present();
   const Field field = record[is_pod ? "pod" : "app"].Required();
@@ -46,6 +57,7 @@ RunSpecPtr ReadStoredSpec(const Field& record) {
   for (const auto& [claim, since] : field["contestedClaims"].Members()) {
     since.Read(spec.contested_claims[claim]);
   }
+  DateOlderClaims(spec);
   return std::make_shared<const RunSpec>(std::move(spec));
 }
 
