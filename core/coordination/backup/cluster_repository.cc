@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -34,6 +35,8 @@ constexpr char kExtraTag[] = "extra";
 constexpr char kSpareTag[] = "spare";
 constexpr char kDamageTag[] = "damage";
 constexpr char kLacksImageTag[] = "lacks-image";
+// List adds it to a spare whose cause was not recorded. It is never stored.
+constexpr char kUnknownCauseTag[] = "unknown-cause";
 
 constexpr size_t kClusterNameBytes = 8;
 constexpr int64_t kMaxSpareBackups = 20;
@@ -48,6 +51,11 @@ std::optional<int64_t> NumberIn(const Snapshot& snapshot, const char* tag) {
   return number;
 }
 
+std::string TextIn(const Snapshot& snapshot, const char* tag,
+                   const char* otherwise = "") {
+  return snapshot.tags.contains(tag) ? snapshot.tags.at(tag) : otherwise;
+}
+
 int64_t OrderOf(const Snapshot& snapshot) {
   return NumberIn(snapshot, kOrderTag).value_or(0);
 }
@@ -57,20 +65,19 @@ Retained RetainedOf(const Snapshot& snapshot, bool is_own) {
           {.is_extra = snapshot.tags.contains(kExtraTag)},
           NumberIn(snapshot, kPeriodTag),
           is_own,
-          snapshot.tags.contains(kCopyTag) ? snapshot.tags.at(kCopyTag)
-                                           : kFirstCopy,
+          TextIn(snapshot, kCopyTag, kFirstCopy),
           NumberIn(snapshot, kSpanTag)};
 }
 
-// Null if there is none. Release 3.3 did not record why a backup is a spare.
+// Null if there is none.
 const char* DoubtAbout(const Snapshot& snapshot) {
   const Restic::Tags& tags = snapshot.tags;
   if (tags.contains(kDamageTag)) return "the repository had failed its check";
   if (tags.contains(kLacksImageTag)) return "it lacks a built image";
-  if (!tags.contains(kSpareTag)) return nullptr;
-  return tags.contains(kMakerTag)
-             ? "it was late, or the clock was wrong"
-             : "it was late, lacks a built image, or met a damaged repository";
+  if (tags.contains(kUnknownCauseTag))
+    return "it was late, lacks a built image, or met a damaged repository";
+  return tags.contains(kSpareTag) ? "it was late, or the clock was wrong"
+                                  : nullptr;
 }
 
 absl::StatusOr<store::State> KeysOfMasters(absl::string_view bytes) {
@@ -81,6 +88,38 @@ absl::StatusOr<store::State> KeysOfMasters(absl::string_view bytes) {
 absl::StatusOr<std::string> CopyOfBackup(absl::string_view bytes) {
   ASSIGN_OR_RETURN(store::State keys, KeysOfMasters(bytes));
   return keys.try_emplace("generation", kFirstCopy).first->second;
+}
+
+std::string UnreadableWarning(const Snapshot& snapshot,
+                              const absl::Status& error) {
+  return absl::StrCat("warning: the backup ", snapshot.id,
+                      " cannot be read: ", error.message());
+}
+
+// Releases before 3.5 wrote no kCopyTag. The file of such a snapshot is read
+// only if it follows a tagged one of its cluster, since it can otherwise be no
+// rival's. If it is unreadable, the snapshot stays without the tag.
+void AddMissingCopies(const Restic& restic,
+                      const std::function<void(absl::string_view)>& note,
+                      std::vector<Snapshot>& latest_first) {
+  std::set<std::string> tagged_clusters;
+  for (Snapshot& each : std::views::reverse(latest_first)) {
+    const std::string cluster = TextIn(each, kMakerTag);
+    if (each.tags.contains(kCopyTag)) {
+      tagged_clusters.insert(cluster);
+      continue;
+    }
+    absl::StatusOr<std::string> copy = kFirstCopy;
+    if (tagged_clusters.contains(cluster)) {
+      copy = restic.Read(each.id);
+      if (copy.ok()) copy = CopyOfBackup(*copy);
+    }
+    if (copy.ok()) {
+      each.tags[kCopyTag] = *copy;
+    } else {
+      note(UnreadableWarning(each, copy.status()));
+    }
+  }
 }
 
 }  // namespace
@@ -96,61 +135,50 @@ absl::StatusOr<std::string> ClusterOfBackup(absl::string_view bytes) {
 absl::Status ClusterRepository::List() {
   ASSIGN_OR_RETURN(snapshots_, restic_.List());
   std::ranges::stable_sort(snapshots_, std::greater(), OrderOf);
+  // Release 3.3 recorded neither the cluster nor why a backup is a spare.
+  for (Snapshot& each : snapshots_) {
+    if (each.tags.contains(kSpareTag) && !each.tags.contains(kMakerTag))
+      each.tags[kUnknownCauseTag];
+  }
   return absl::OkStatus();
 }
 
+// Follows List, and adds the tags that only the files of earlier releases'
+// snapshots can supply. The repository itself keeps its tags.
 void ClusterRepository::ReadUnnamed() {
   const Snapshot* heir = nullptr;
-  for (const Snapshot& each : snapshots_) {
+  for (Snapshot& each : snapshots_) {
     if (each.tags.contains(kHeirTag)) heir = &each;
-    if (each.tags.contains(kMakerTag) || unnamed_.contains(each.id)) continue;
-    if (heir != nullptr && OrderOf(*heir) > OrderOf(each)) {
-      unnamed_[each.id] = ClusterOf(*heir);
-      continue;
+    if (each.tags.contains(kMakerTag)) continue;
+    if (heir != nullptr && OrderOf(*heir) > OrderOf(each))
+      unnamed_.try_emplace(each.id, ClusterOf(*heir));
+    if (!unnamed_.contains(each.id)) {
+      const absl::StatusOr<std::string> bytes = restic_.Read(each.id);
+      const auto cluster =
+          bytes.ok() ? ClusterOfBackup(*bytes) : bytes.status();
+      unnamed_[each.id] = cluster.value_or("");
+      if (!cluster.ok()) note_(UnreadableWarning(each, cluster.status()));
     }
-    const absl::StatusOr<std::string> bytes = restic_.Read(each.id);
-    const auto cluster = bytes.ok() ? ClusterOfBackup(*bytes) : bytes.status();
-    unnamed_[each.id] = cluster.value_or("");
-    if (!cluster.ok()) {
-      note_(absl::StrCat("warning: the backup ", each.id,
-                         " cannot be read: ", cluster.status().message()));
-    }
+    each.tags[kMakerTag] = unnamed_.at(each.id);
   }
+  AddMissingCopies(restic_, note_, snapshots_);
 }
 
 std::string ClusterRepository::ClusterOf(const Snapshot& snapshot) const {
-  if (snapshot.tags.contains(kMakerTag)) return snapshot.tags.at(kMakerTag);
-  return unnamed_.contains(snapshot.id) ? unnamed_.at(snapshot.id) : "";
+  return TextIn(snapshot, kMakerTag);
 }
 
-// An earlier release writes no kCopyTag. Its file is read only if it follows a
-// tagged snapshot, since it can otherwise be no rival's.
 Rivals ClusterRepository::RivalsOf(const Snapshot& own) const {
   std::vector<std::string> copies;
   std::vector<size_t> indexes;
-  std::string own_copy;
-  bool follows_tag = false;
-  for (size_t i = snapshots_.size(); i-- > 0;) {
+  for (size_t i = 0; i < snapshots_.size(); ++i) {
     const Snapshot& each = snapshots_[i];
-    if (ClusterOf(each) != ClusterOf(own)) continue;
-    absl::StatusOr<std::string> copy = kFirstCopy;
-    if (each.tags.contains(kCopyTag)) {
-      copy = each.tags.at(kCopyTag);
-      follows_tag = true;
-    } else if (follows_tag) {
-      copy = restic_.Read(each.id);
-      if (copy.ok()) copy = CopyOfBackup(*copy);
-    }
-    if (!copy.ok()) {
-      note_(absl::StrCat("warning: the backup ", each.id,
-                         " cannot be read: ", copy.status().message()));
+    if (ClusterOf(each) != ClusterOf(own) || !each.tags.contains(kCopyTag))
       continue;
-    }
-    if (&each == &own) own_copy = *copy;
-    copies.insert(copies.begin(), *copy);
-    indexes.insert(indexes.begin(), i);
+    copies.push_back(each.tags.at(kCopyTag));
+    indexes.push_back(i);
   }
-  Rivals rivals = Rivals::Of(own_copy, copies);
+  Rivals rivals = Rivals::Of(TextIn(own, kCopyTag), copies);
   for (const size_t i : std::exchange(rivals.backups, {}))
     rivals.backups.insert(indexes[i]);
   return rivals;
@@ -224,8 +252,7 @@ absl::Status ClusterRepository::ReadBack(const std::string& cluster,
     const Snapshot& each = snapshots_[made_];
     if (ClusterOf(each) != cluster ||
         each.tags.contains(kExtraTag) != is_extra ||
-        (!copy.empty() &&
-         (!each.tags.contains(kCopyTag) || each.tags.at(kCopyTag) != copy)))
+        (!copy.empty() && TextIn(each, kCopyTag) != copy))
       continue;
     rivals_ = RivalsOf(each);
     if (has_rival())

@@ -112,6 +112,12 @@ TEST_F(ClusterRepositoryTest, OnlyTheFileOfAnEarlierReleaseNamesItsCopy) {
   EXPECT_TRUE(Says("another copy"));
 }
 
+TEST_F(ClusterRepositoryTest, ARestoredCopysBackupWithoutATagExpires) {
+  BackUpCopies("bb", 9);
+  restic_.DropNewTags();
+  EXPECT_EQ(BackUpCopies("b", 1), "3");
+}
+
 TEST_F(ClusterRepositoryTest, BackupsWithoutATagAreReadOnceAndExpire) {
   for (int i = 0; i < 3; ++i) {
     BackUp("own", 3);
@@ -146,7 +152,7 @@ TEST_F(ClusterRepositoryTest, ARestoreSaysWhyABackupIsDoubtful) {
   EXPECT_TRUE(Says("failed its check"));
   restic_.DropNewTags();
   EXPECT_EQ(Open().Choose("latest")->id, "3");
-  EXPECT_TRUE(Says("doubtful"));
+  EXPECT_TRUE(Says("doubtful: it was late, lacks a built image, or met a"));
 }
 
 }  // namespace

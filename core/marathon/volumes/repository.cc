@@ -102,6 +102,21 @@ StoredBackup BackupOfSnapshot(SnapshotTags tags,
   return stored;
 }
 
+// An unfinished snapshot of a release before 3.4 names neither a cluster nor an
+// origin. It is ours if all complete backups of its series without a cluster
+// are, and there is one.
+void AdoptOlderSnapshots(const std::vector<const StoredBackup*>& complete,
+                         std::map<std::string, StoredBackup>& snapshots) {
+  std::map<std::string, std::set<bool>> are_own;  // By series.
+  for (const StoredBackup* each : complete) {
+    if (each->cluster.empty()) are_own[each->series].insert(each->is_own);
+  }
+  for (auto& [id, part] : snapshots) {
+    if (part.cluster.empty() && are_own[part.series] == std::set{true})
+      part.is_own = true;
+  }
+}
+
 // A doubtful backup is not worth keeping for its origin.
 backup::Retained RetainedOfVolume(const StoredBackup& stored, bool is_torn) {
   using enum backup::Kind;
@@ -164,6 +179,7 @@ absl::StatusOr<Repository> Repository::Parse(
     found.backups_.erase(id);
   }
   found.FindRivals(owner);
+  AdoptOlderSnapshots(found.OldestFirst(), found.snapshots_);
   return found;
 }
 
@@ -332,17 +348,9 @@ Repository::Selection Repository::Retain(const StoredBackup& made, int keep,
   const std::set<size_t> displaced = backup::Displaced(
       RetainedOfVolume(made, made.torn && !made.live), earlier, {keep, every});
 
-  // An unfinished snapshot of an earlier release has no origin. It is ours if
-  // all backups of such releases are, and there is one.
-  std::set<bool> unnamed_are_own;
-  for (const StoredBackup* each : others) {
-    if (each->cluster.empty()) unnamed_are_own.insert(each->is_own);
-  }
   std::set<std::string> forgotten;
   for (const auto& [id, part] : snapshots_) {
-    if (part.series == made.series && part.copy == made.copy &&
-        (part.is_own ||
-         (part.cluster.empty() && unnamed_are_own == std::set{true})))
+    if (part.series == made.series && part.copy == made.copy && part.is_own)
       forgotten.insert(id);
   }
   Selection selection;
