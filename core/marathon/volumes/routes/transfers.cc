@@ -565,6 +565,16 @@ void NoteHostPathsLeftOut(const Call& call, WantedTransfers& wanted) {
           absl::StrCat(host->path, ", to which ", id,
                        " may write, is no volume, and is not backed up"));
     }
+    std::set<std::string> changed;
+    for (const auto& [slot, written] :
+         call.state().FindWorkload(id)->written_uploads) {
+      for (const auto& [path, digest] : written.digests) {
+        if (path.empty() || !changed.insert(path).second) continue;
+        wanted.left_out.push_back(
+            absl::StrCat(id, " has changed its upload ", path,
+                         ", which is no volume, and is not backed up"));
+      }
+    }
   }
 }
 
@@ -605,7 +615,8 @@ absl::Status WantBackupsWithin(const Call& call, WantedTransfers& wanted) {
   return absl::OkStatus();
 }
 
-// The schedules of release 3.2 took the volumes of single replicas.
+// The plan whose backup all replicas get. That may be the plan of one replica's
+// volume, since each volume can also be backed up by itself.
 absl::StatusOr<std::string> SourceOfService(const Call& call,
                                             const RunSpec& service) {
   const BackupPlans& plans = call.volumes.transfers.plans();
