@@ -2,7 +2,7 @@
 //
 // Marathon records whether a service's image was built, and its name tells
 // where to: "REGISTRY/PROJECT/SERVICE@sha256:...". Without a record, as for a
-// service that release 3.3 has deployed, such a name counts as built.
+// service that was deployed through the API, such a name counts as built.
 
 #ifndef QUORATE_CORE_CLI_COMMANDS_COMPOSE_BUILDS_H_
 #define QUORATE_CORE_CLI_COMMANDS_COMPOSE_BUILDS_H_

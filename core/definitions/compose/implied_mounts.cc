@@ -90,7 +90,7 @@ bool RunsWithoutMountAt(const DeployedApp* app, const std::string& path) {
 }
 
 // A global service's files end with its instances in Swarm too. A running
-// service without the agent's guard has lost them in each upgrade of 3.1.
+// service without the agent's guard already loses them in each upgrade.
 void ReportVolumeWithoutMount(const Field& image, const std::string& path,
                               const std::string& obstacle,
                               const DeployedApp* deployed, App& app) {

@@ -63,7 +63,7 @@ ResourceLimits ExcessOfLimits(const RunSpec* spec) {
   return {.cpus = cpus, .mem = mem};
 }
 
-// A definition keeps its limits, because earlier releases needed no grant.
+// A definition keeps its limits, so only a larger excess needs the grant.
 Demands NewLimitDemands(const SpecChange& entry) {
   const ResourceLimits before = ExcessOfLimits(entry.before.get());
   const ResourceLimits after = ExcessOfLimits(entry.after.get());
@@ -199,7 +199,7 @@ Demands BalancerDemandsOf(const RunSpec* spec) {
   return demands;
 }
 
-// A definition keeps what it has, because earlier releases granted all of it.
+// A definition keeps what it has, so only additions need a grant.
 Demands NewBalancerDemands(const SpecChange& entry) {
   const Demands before = BalancerDemandsOf(entry.before.get());
   const Demands after = BalancerDemandsOf(entry.after.get());

@@ -299,7 +299,8 @@ records::BackupOwner BackupPlans::OwnerOf(const std::string& key,
   for (const std::string& id : history.backups()) {
     if (std::ranges::count(owner.foreign(), id) == 0) owner.add_own(id);
   }
-  // Before release 3.3, all clusters had the empty origin.
+  // Any cluster's backups may have the empty origin, so it counts as this
+  // cluster's only in the plan's own repository.
   if (!owner.own().empty() && (!history.origin().empty() ||
                                repository == Of(key).settings().repository()))
     owner.set_origin(history.origin());

@@ -119,8 +119,9 @@ void AddDeadHosts(Context& context, const std::vector<problems::Entry>& known,
   for (const auto& [id, agent] : state.unreachable()) add(id, names[id], {});
 }
 
-// Releases up to 3.3 pruned the agent of a host that was dead for two weeks. A
-// younger host may still be joining, and the logs miss a master's host.
+// A joined host has no agent in the registry if none has ever registered, or if
+// a release up to 3.3 has pruned it. A host that joined less than two weeks ago
+// may still be joining, and the logs miss a master's host.
 void AddHostsWithoutAgent(Context& context, ProblemList& out) {
   const registry::RegistryState& state = context.registry->state();
   const auto agents = AgentsByHost(state);

@@ -43,9 +43,9 @@ size_t ValueBytes(const Keyring::Secret& secret) {
   return secret.sealed().size() - auth::Cipher::kTagBytes;
 }
 
-// Up to 3.3, `mesos deploy` stored STEM.HASH without a mark. A user may have
-// stored the same name, so these are never collected. They have limits of their
-// own instead, and so take no room from other secrets.
+// A secret named STEM.HASH without the automatic mark may be a user's own, and
+// so is never collected. Such secrets have limits of their own, so that those
+// which `mesos deploy` stored up to 3.3 take no room from other secrets.
 bool MayBeLeftover(const Keyring::Secret& secret) {
   constexpr size_t kHashDigits = 8;
   const std::string& name = secret.name();

@@ -123,8 +123,8 @@ Task ListedTask(const Framework& framework, const Agent& agent,
 }
 
 // True if the framework has since launched another task with this id. `last` is
-// its active task with that id, or null. A task that an earlier release
-// launched has no number, and then the result is false.
+// its active task with that id, or null. The result is false for a launch
+// without a number, as in the update for a task that its agent has not taken.
 bool IsSuperseded(const Framework& framework, const std::string& id,
                   const Task* last, const wire::Launch& launch) {
   if (launch.number() == 0) return false;

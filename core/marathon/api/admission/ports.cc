@@ -238,7 +238,7 @@ void CheckDaemonPorts(Review& review) {
       }
       const std::string clause =
           absl::StrCat("port ", port, " belongs to ", kept.at(port));
-      // An app that an earlier release has admitted can still be changed.
+      // An app that already has the port can still be changed.
       if (held.contains(port)) {
         review.Warn(after->id, clause);
         continue;
