@@ -182,6 +182,12 @@ SCENARIO(ProjectJobs, HaveEndedWhenTheirServiceIsStoppedOrDeleted) {
     s.Check(s.kiosk.Run("run job:nightly@kiosk --detach"));
     EXPECT_SOON(runs(), 1min);
     world.RunFor(2s);
+    // A stop that has given up must wait again when it is repeated.
+    if (way.starts_with("stop")) {
+      const sim::stack::Exit early = s.kiosk.Run(way + " --wait=10s");
+      EXPECT_NOW(early.code == 3);
+      EXPECT_NOW(absl::StrContains(early.output, "--mark_gone --now"));
+    }
     s.Check(way.empty() ? s.kiosk.Deploy(web, "--remove-orphans")
                         : s.kiosk.Run(way));
     EXPECT_NOW(!runs());

@@ -32,6 +32,7 @@
 #include "core/protocol/client/deployments.h"
 #include "core/protocol/client/jobs.h"
 #include "core/protocol/problems/remedies.h"
+#include "core/protocol/wire/names.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -103,13 +104,14 @@ whether to take the project of this directory, so a script must give it.
 
 constexpr char kNothingChanged[] = "dry run: nothing was changed";
 
-[[noreturn]] void SubmitChange(Session& session, const Workload& app,
-                               const char* method, const std::string& target,
-                               const std::string& body,
-                               const DeployOptions& options) {
+[[noreturn]] void SubmitChange(
+    Session& session, const Workload& app, const char* method,
+    const std::string& target, const std::string& body,
+    const DeployOptions& options,
+    const std::vector<std::string>& paused_jobs = {}) {
   ExitWith(session,
            RunDeployment(session, {app.Path() + target, body, {app.id}, method},
-                         options));
+                         options, paused_jobs));
 }
 
 [[noreturn]] void ReplacePod(Session& session, const Workload& app,
@@ -124,15 +126,32 @@ json::Value StoredPod(Session& session, const Workload& pod) {
       .source;
 }
 
-[[noreturn]] void SetInstances(Session& session, const Workload& app,
-                               int64_t instances,
-                               const DeployOptions& options) {
+[[noreturn]] void SetInstances(
+    Session& session, const Workload& app, int64_t instances,
+    const DeployOptions& options,
+    const std::vector<std::string>& paused_jobs = {}) {
   if (app.is_pod()) {
     ReplacePod(session, app, WithInstances(StoredPod(session, app), instances),
                options);
   }
   SubmitChange(session, app, "PATCH", "?",
-               absl::StrCat("{\"instances\":", instances, "}"), options);
+               absl::StrCat("{\"instances\":", instances, "}"), options,
+               paused_jobs);
+}
+
+// The job of `app`, if that is a scheduled service and is stopped already.
+std::vector<std::string> PausedJobsOf(Session& session, const Workload& app) {
+  if (app.app().instances > 0) return {};
+  const auto project =
+      FindProject(session, std::string(marathon::ParentId(app.id)));
+  if (absl::IsNotFound(project.status()) ||
+      session.LacksServer(project.status()))
+    return {};
+  for (const client::ProjectJob& job : session.Check(project).jobs) {
+    if (job.stopped && job.name == wire::JobOfService(app.id))
+      return {job.name};
+  }
+  return {};
 }
 
 // Returns the ids that it has upgraded, which need no further restart. Exits if
@@ -457,8 +476,9 @@ void Stop(Session& session) {
     SwitchProject(session, project, "stop", flags.options());
   }
   const Workload& workload = *found;
-  if (!workload.is_job()) SetInstances(session, workload, 0, flags.options());
-  StopRuns(session, workload, flags.options());
+  if (workload.is_job()) StopRuns(session, workload, flags.options());
+  SetInstances(session, workload, 0, flags.options(),
+               PausedJobsOf(session, workload));
 }
 
 void Delete(Session& session) {

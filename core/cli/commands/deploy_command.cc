@@ -380,7 +380,7 @@ void StoreUnchangedProject(Session& session, const DefinitionFile& project) {
           taken;
     }
   }
-  sites.AwaitCertificates(result);
+  sites.AwaitCertificates(result, !result.deployment_id.empty());
   result.warnings.insert(result.warnings.begin(), warnings.begin(),
                          warnings.end());
   ExitWith(session, result);
@@ -398,6 +398,7 @@ void StoreUnchangedProject(Session& session, const DefinitionFile& project) {
   NewSites sites(session, plan.deployments, options);
   json::Value::Array results;
   bool succeeded = true;
+  bool has_changed = false;
   for (size_t i = 0; i < parts && succeeded; ++i) {
     DeployResult result =
         i < plan.deployments.size()
@@ -408,8 +409,9 @@ void StoreUnchangedProject(Session& session, const DefinitionFile& project) {
       result.warnings.insert(result.warnings.begin(), warnings.begin(),
                              warnings.end());
     }
+    has_changed |= !result.deployment_id.empty();
     // A missing certificate must not hold up the other parts.
-    if (i + 1 == parts) sites.AwaitCertificates(result);
+    if (i + 1 == parts) sites.AwaitCertificates(result, has_changed);
     if (parts == 1) ExitWith(session, result);
     results.push_back(ReportResult(session, result));
     succeeded = result.kind == DeployResult::Kind::kSucceeded;

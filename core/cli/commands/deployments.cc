@@ -102,9 +102,11 @@ std::vector<std::string> JobsWhere(bool client::Change::* ends_runs,
 
 // Waits for the runs of the jobs that a deployment has deleted or stopped.
 void AwaitJobsOf(Session& session, const DeployOptions& options,
-                 io::Instant began, DeployResult& result) {
+                 io::Instant began, std::vector<std::string> stopped,
+                 DeployResult& result) {
   const auto deleted = JobsWhere(&client::Change::deletes_job, result);
-  const auto stopped = JobsWhere(&client::Change::stops_job, result);
+  for (std::string& job : JobsWhere(&client::Change::stops_job, result))
+    stopped.push_back(std::move(job));
   // A project keeps its jobs until its new version is verified.
   if ((deleted.empty() && stopped.empty()) ||
       result.kind != DeployResult::Kind::kSucceeded ||
@@ -146,7 +148,8 @@ std::string ChangeFlags::Usage(const char* usage) {
 }
 
 DeployResult RunDeployment(Session& session, const DefinitionFile& change,
-                           const DeployOptions& options) {
+                           const DeployOptions& options,
+                           const std::vector<std::string>& paused_jobs) {
   Session::Client& client = session.marathon();
   const io::Instant began = session.clock().Now();
   DeployOptions asking = options;
@@ -173,7 +176,7 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
     if (result) break;
     ShowFailedTask(session, crashes.front().task_id, crashes.front().agent_id);
   }
-  AwaitJobsOf(session, options, began, *result);
+  AwaitJobsOf(session, options, began, paused_jobs, *result);
   if (result->kind != DeployResult::Kind::kSucceeded)
     session.Because(result->codes);
   if (result->kind == DeployResult::Kind::kError) session.Fail(result->message);

@@ -34,9 +34,11 @@ inline const char* QueryOfVerifiedRoute(const DeployOptions& options) {
 }
 
 // Prints progress until the deployment has ended, and so have the runs of the
-// jobs that it deletes. Fails if the change is refused.
+// jobs that it deletes or stops. `paused_jobs` are awaited too, for a stop that
+// is repeated. Fails if the change is refused.
 DeployResult RunDeployment(Session& session, const DefinitionFile& change,
-                           const DeployOptions& options);
+                           const DeployOptions& options,
+                           const std::vector<std::string>& paused_jobs = {});
 
 // Whether a deployment that RunDeployment has left as successful still runs, as
 // when it waits at its canaries.

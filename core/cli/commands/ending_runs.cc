@@ -12,6 +12,7 @@
 #include "core/protocol/client/codes.h"
 #include "core/protocol/client/jobs.h"
 #include "core/protocol/client/refusal.h"
+#include "core/protocol/problems/remedies.h"
 #include "core/protocol/wire/names.h"
 #include "io/status_macros.h"
 
@@ -61,11 +62,18 @@ absl::StatusOr<RunsOfJob> RunsOfStoppedJob(Session& session,
   ASSIGN_OR_RETURN(const auto history,
                    session.AskChronos<client::RunList>(
                        {.target = PathOfJob(job) + "/runs"}));
-  if (std::ranges::all_of(history.runs, &client::Run::has_ended))
-    return RunsOfJob{};
-  return RunsOfJob{
-      RunsOfJob::State::kStopping,
-      absl::StrCat("job ", job, " is paused, but its run has not ended yet")};
+  const auto run =
+      std::ranges::find_if_not(history.runs, &client::Run::has_ended);
+  if (run == history.runs.end()) return RunsOfJob{};
+  std::string text =
+      absl::StrCat("job ", job, " is paused, but its run has not ended yet");
+  if (!run->attempts.empty()) {
+    const std::string& agent_id = run->attempts.back().agent_id;
+    absl::StrAppend(&text, "; if the agent ", agent_id,
+                    " is off for good, run ",
+                    problems::Advice(problems::Remedy::kGiveUpAgent, agent_id));
+  }
+  return RunsOfJob{RunsOfJob::State::kStopping, std::move(text)};
 }
 
 // Returns why a run of `job` may still go on at `deadline`, or else "".

@@ -82,8 +82,9 @@ bool NewSites::IsNewAndRedirects(const client::PublicCertificate& site) {
   });
 }
 
-void NewSites::AwaitCertificates(DeployResult& result) {
+void NewSites::AwaitCertificates(DeployResult& result, bool has_changed) {
   if (ids_.empty() || result.kind != DeployResult::Kind::kSucceeded) return;
+  if (!has_changed) earlier_names_.clear();
   const io::Instant deadline =
       deadline_.value_or(session_.clock().Now() + kMaxWaitForCertificate);
   auto list = session_.Check(FetchList());

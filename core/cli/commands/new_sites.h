@@ -2,7 +2,8 @@
 // site answers 503 until then if it redirects to HTTPS.
 //
 // A site that was there before does not count, so a name whose DNS records are
-// still missing fails only the deployment that has added it.
+// still missing fails no later release. It does count for a deployment that
+// changes nothing, which is how a user repeats a failed one.
 
 #ifndef QUORATE_CORE_CLI_COMMANDS_NEW_SITES_H_
 #define QUORATE_CORE_CLI_COMMANDS_NEW_SITES_H_
@@ -27,7 +28,7 @@ class NewSites {
   // Follows the deployment. Turns a successful `result` into a failure if a new
   // site has no certificate in time. Nothing is rolled back, because Marathon
   // orders certificates only for the sites that it has.
-  void AwaitCertificates(DeployResult& result);
+  void AwaitCertificates(DeployResult& result, bool has_changed);
 
  private:
   absl::StatusOr<client::Answer<client::CertificateList>> FetchList();

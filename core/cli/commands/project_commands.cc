@@ -236,9 +236,14 @@ void ShowProjectHistory(Session& session, const client::Project& project) {
 
 void SwitchProject(Session& session, const client::Project& project,
                    const char* verb, const DeployOptions& options) {
-  ExitWith(
-      session,
-      RunDeployment(session, RequestToSwitch(project, verb, options), options));
+  std::vector<std::string> paused_jobs;
+  for (const client::ProjectJob& job : project.jobs) {
+    if (job.stopped && verb == absl::string_view("stop"))
+      paused_jobs.push_back(job.name);
+  }
+  ExitWith(session,
+           RunDeployment(session, RequestToSwitch(project, verb, options),
+                         options, paused_jobs));
 }
 
 }  // namespace quorate::cli::commands
