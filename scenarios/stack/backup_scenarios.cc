@@ -144,6 +144,21 @@ SCENARIO(Backups, AScheduleOfOneReplicaGoesOnToTakeAll) {
   EXPECT_NOW(s.Rows() == "old1new1,old2new2");
 }
 
+SCENARIO(Backups, ABackupNamesTheChangedUploadThatItLacks) {
+  RowSite s(world);
+  s.stack.mesos.files["/kiosk/app.db"] = "rows:";
+  s.Deploys("environment: {N: '1'}", "{}",
+            s.kiosk.Service("web", s.kiosk.kForever,
+                            "volumes: ['./app.db:/app.db']"));
+  const RowSite::Instance* web = s.kiosk.Only("web");
+  REQUIRE_NOW(web != nullptr);
+  sim::AppendToFile(web->host->files(), s.stack.SourceOfMount(*web, "/app.db"),
+                    "a");
+  REQUIRE_SOON(s.kiosk.Says("status", "has changed /app.db"), 2min);
+  s.Does(absl::StrCat("volume backup kiosk", kToBucket),
+         "/kiosk/web has changed its upload /app.db");
+}
+
 SCENARIO(Backups, ALostReplicaIsNeitherPassedOverNorSetBackUnasked) {
   RowSite s(world);
   s.Deploys(kTwoReplicas, kVolumeOfEach);

@@ -94,6 +94,38 @@ SCENARIO(Uploads, AnUpgradeContinuesWhatAnInstanceHasJustWritten) {
   s.ExpectFiles("rows:ab");
 }
 
+SCENARIO(Uploads, AChangedOneExpiresOnlyAfterItIsReplaced) {
+  UploadSite s(world);
+  s.Expect(s.Deploy(1), 0);
+  s.Append(s.latest(), "a");
+  sim::AgentNode& home = s.Home();
+  const std::string copy = s.stack.SourceOfMount(s.latest(), "/app.db");
+  // An agent sweeps when it starts.
+  const auto sweep_after = [&](io::Duration time) {
+    for (sim::Node* node : s.stack.product.nodes) node->SkipTime(time);
+    home.Kill();
+    home.Restart();
+    world.RunFor(1min);
+  };
+  s.Expect(s.kiosk.Run("stop kiosk"), 0);
+  sweep_after(1s);
+  sweep_after(std::chrono::days(8));
+  s.Expect(s.kiosk.Run("start kiosk"), 0);
+  s.ExpectFiles("rows:a");
+
+  s.stack.mesos.files["/kiosk/app.db"] = "empty";
+  const std::string pin = absl::StrCat(
+      "deploy: {placement: {constraints: ['node.hostname == ", home.ip(),
+      "']}}");
+  s.Expect(s.Deploy(2, pin, "--replace-volumes"), 0);
+  sweep_after(1s);
+  sweep_after(std::chrono::days(6));
+  EXPECT_NOW(s.latest().ReadOnHost(copy) == "rows:a");
+  sweep_after(std::chrono::days(2));
+  EXPECT_NOW(s.latest().ReadOnHost(copy) != "rows:a");
+  s.ExpectFiles("empty");
+}
+
 SCENARIO(Uploads, AnUnchangedOneStartsFirstAndPassesOnALateWrite) {
   UploadSite s(world);
   s.Expect(s.Deploy(1), 0);

@@ -24,7 +24,10 @@ constexpr char kLastTaskFile[] = "/task";
 // Only a private copy has this file, with the digest of its first content.
 constexpr char kBaseFile[] = "/base";
 constexpr char kPrivateSeparator[] = "+";
+// A changed copy that no container uses has this file. Its content is kReplaced
+// once the replica has run without the copy.
 constexpr char kUnusedMarker[] = "/unused";
+constexpr char kReplaced[] = "replaced";
 constexpr io::Duration kWrittenRetention = std::chrono::days(7);
 constexpr size_t kMaxReadableReplicaBytes = 100;
 
@@ -288,17 +291,32 @@ absl::Status AddChangedCopies(io::Disk& disk, const std::string& directory,
   return absl::OkStatus();
 }
 
+// Whether the replica that the directory `name` belongs to has a container.
+bool RunsItsReplica(const std::set<std::string>& in_use,
+                    const std::string& name) {
+  const std::string replica = name.substr(0, name.rfind('.') + 1);
+  // A shortened name may be that of another replica.
+  return replica.size() <= kMaxReadableReplicaBytes &&
+         std::ranges::any_of(in_use, [&](const std::string& each) {
+           return each.substr(0, each.rfind('.') + 1) == replica;
+         });
+}
+
 absl::Status SweepWrittenDirectory(io::Disk& disk, const std::string& directory,
-                                   io::WallTime now) {
-  if (const auto marker = disk.Stat(directory + kUnusedMarker); marker.ok()) {
-    return now - marker->modified < kWrittenRetention
+                                   bool is_replaced, io::WallTime now) {
+  const std::string marker = directory + kUnusedMarker;
+  if (const auto found = disk.Stat(marker); !found.ok()) {
+    std::vector<std::string> written;
+    RETURN_IF_ERROR(AddChangedCopies(disk, directory, written));
+    if (written.empty()) return disk.RemoveTree(directory);
+  } else if (found->size > 0) {
+    return now - found->modified < kWrittenRetention
                ? absl::OkStatus()
                : disk.RemoveTree(directory);
+  } else if (!is_replaced) {
+    return absl::OkStatus();
   }
-  std::vector<std::string> written;
-  RETURN_IF_ERROR(AddChangedCopies(disk, directory, written));
-  return written.empty() ? disk.RemoveTree(directory)
-                         : WriteFile(disk, directory + kUnusedMarker, "");
+  return WriteFile(disk, marker, is_replaced ? kReplaced : "");
 }
 
 }  // namespace
@@ -384,8 +402,8 @@ absl::Status SweepWrittenFiles(io::Disk& disk, const std::string& root,
   ASSIGN_OR_RETURN(const auto names, ListIfPresent(disk, root));
   for (const std::string& name : names) {
     if (in_use.contains(name)) continue;
-    status.Update(
-        SweepWrittenDirectory(disk, absl::StrCat(root, "/", name), now));
+    status.Update(SweepWrittenDirectory(disk, absl::StrCat(root, "/", name),
+                                        RunsItsReplica(in_use, name), now));
   }
   return status;
 }

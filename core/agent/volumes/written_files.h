@@ -3,8 +3,8 @@
 // The containers of one replica on a host continue the same copy of an upload,
 // so a change outlasts a restart, a reboot and an upgrade that keeps the
 // upload. Each copy has a record beside it, with its first content's digest and
-// its path in the container. Changed copies stay for at least a week after
-// their last container has ended.
+// its path in the container. A changed copy stays however long its replica is
+// stopped. It expires a week after the replica has run on this host without it.
 //
 // Two definitions never write to one copy, and a start-first upgrade cannot
 // wait for it. The later container gets a private copy, which replaces the

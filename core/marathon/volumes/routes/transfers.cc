@@ -565,9 +565,10 @@ void NoteHostPathsLeftOut(const Call& call, WantedTransfers& wanted) {
           absl::StrCat(host->path, ", to which ", id,
                        " may write, is no volume, and is not backed up"));
     }
+    const Workload* workload = call.state().FindWorkload(id);
+    if (workload == nullptr) continue;
     std::set<std::string> changed;
-    for (const auto& [slot, written] :
-         call.state().FindWorkload(id)->written_uploads) {
+    for (const auto& [slot, written] : workload->written_uploads) {
       for (const auto& [path, digest] : written.digests) {
         if (path.empty() || !changed.insert(path).second) continue;
         wanted.left_out.push_back(
