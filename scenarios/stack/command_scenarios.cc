@@ -13,6 +13,7 @@
 #include "scenarios/scenario.h"
 #include "sim/cluster/network/https_model.h"
 #include "sim/cluster/stack/kiosk.h"
+#include "sim/models/provisioning/steps.h"
 #include "sim/models/volume_tasks/volume_tasks.h"
 #include "sim/swarms/stack/stack_swarm.h"
 
@@ -403,6 +404,7 @@ SCENARIO(Commands, ANewSiteNeedsItsCertificate) {
   EXPECT_NOW(deploy("plain.test", /*redirects=*/false).status.ok());
   EXPECT_NOW(fails_with(deploy("a.test"), "mesos https enable"));
   EXPECT_NOW(s.kiosk.Only("web") != nullptr);
+  EXPECT_NOW(fails_with(s.kiosk.Run("deploy /kiosk"), "mesos https enable"));
 
   product.acme.on_order = [&](const std::string& name, const std::string&) {
     return marathon::IssuedCertificate{name, world.wall_now(),
@@ -423,6 +425,50 @@ SCENARIO(Commands, ANewSiteNeedsItsCertificate) {
   EXPECT_NOW(fails_with(deploy("a.test,b.test,c.test"), "DNS record"));
   product.cluster.network().SetName("c.test", product.balancer.ip());
   EXPECT_SOON(product.balancer.https->certificates.contains("c.test"), 3min);
+}
+
+// An admitted address reaches the host port without the route's password.
+SCENARIO(Commands, AMonitorCannotAdmitAnAddressToAGuardedPort) {
+  constexpr char kAddress[] = "192.0.2.9";
+  sim::Plan plan = sim::stack::CalmStackPlan(1);
+  REQUIRE_NOW(plan.Set("init-settings", 0).ok());  // No cluster network.
+  CommandSite s(world, plan);
+  s.stack.mesos.login = sim::stack::LoginOf("admin");
+  sim::stack::Product& product = s.stack.product;
+  sim::AgentNode& host = *product.cluster.agents().front();
+  const sim::KernelNetwork& kernel = product.remote.kernels[host.name()];
+  host.ChangeFlags([&](agent::AgentOptions& flags) {
+    flags.launch_steps = {};
+    sim::AddProvisioningSteps(host, product.remote, {}, &flags);
+  });
+  host.Kill();
+  host.Restart();
+  s.stack.mesos.files["/locked.json"] = absl::StrCat(
+      R"({"id": "/locked", "cmd": "sleep 1000000", "cpus": 0.1, "mem": 32, )",
+      R"("portDefinitions": [{"port": 10000}], "labels": {"HAPROXY_GROUP": )",
+      R"("none", "HAPROXY_0_BASIC_AUTH": "ann:$5$salt$)", std::string(43, 'a'),
+      R"("}})");
+  REQUIRE_NOW(s.Does("deploy /locked.json"));
+  const auto tasks = s.stack.mesos.Marathon({.target = "/v2/tasks"});
+  REQUIRE_NOW(tasks.ok());
+  int port = 0;
+  for (const json::Value& task : (*tasks)["tasks"].items()) {
+    for (const json::Value& each : task["ports"].items())
+      port = static_cast<int>(each.AsInt());
+  }
+  const auto report_as = [&](const char* user) {
+    http::Request report = {.method = "PUT",
+                            .target = "/v2/quorate/balancers/edge",
+                            .body = R"({"problems": []})"};
+    report.headers.Set("X-Forwarded-For", kAddress);
+    s.stack.mesos.login = sim::stack::LoginOf(user);
+    EXPECT_NOW(s.stack.mesos.Marathon(report).ok());
+    world.RunFor(15s);
+  };
+  report_as("prometheus");
+  EXPECT_NOW(!kernel.Admits(kAddress, port));
+  report_as("bridge");
+  EXPECT_NOW(kernel.Admits(kAddress, port));
 }
 
 SCENARIO(Commands, ADryRunOrARefusalStoresNoSecret) {
