@@ -152,9 +152,9 @@ void JoinCgroup(int directory, const char* file) {
 
 // Children inherit the request. This uses the host's /proc, which the container
 // cannot have replaced.
-void RequestAppArmorProfile() {
+void RequestAppArmorProfile(const char* name) {
   const int fd = open("/proc/self/attr/apparmor/exec", O_WRONLY | O_CLOEXEC);
-  Require(fd >= 0 && dprintf(fd, "exec %s", kAppArmorProfile) > 0);
+  Require(fd >= 0 && dprintf(fd, "exec %s", name) > 0);
 }
 
 void EnterNamespaces(const Plan& plan) {
@@ -211,7 +211,8 @@ void ChangeCredentials(const Plan& plan) {
   if (cgroup >= 0) JoinCgroup(cgroup, "cgroup.procs");
   for (char** file = plan.cgroup_files; *file != nullptr; ++file)
     JoinCgroup(AT_FDCWD, *file);
-  if (plan.has_apparmor_profile) RequestAppArmorProfile();
+  if (plan.apparmor_profile[0] != '\0')
+    RequestAppArmorProfile(plan.apparmor_profile);
   EnterNamespaces(plan);
   GiveStreams(plan.uid);
   Require(close_range(kReportFd + 1, ~0u, 0) == 0);

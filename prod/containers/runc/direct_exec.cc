@@ -17,8 +17,10 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "core/base/json/copy.h"
 #include "core/base/json/value.h"
+#include "core/protocol/launch_spec/confinement.h"
 #include "core/protocol/launch_spec/docker_parameters.h"
 #include "io/status_macros.h"
 #include "prod/containers/cgroups/hierarchies.h"
@@ -71,11 +73,14 @@ std::string SecurityLabelOf(const std::string& proc) {
 absl::Status CheckSurroundings(const std::string& proc,
                                const json::Value& process, ExecPlan* plan) {
   const json::Value& profile = process["apparmorProfile"];
-  plan->has_apparmor_profile = profile.AsString() == kAppArmorProfile;
-  if (!plan->has_apparmor_profile &&
-      (!profile.is_null() ||
-       SecurityLabelOf(proc) != SecurityLabelOf("/proc/self")))
+  const absl::string_view name = profile.AsString();
+  if (absl::StripSuffix(name, launch_spec::kOpenProfileSuffix) ==
+      kAppArmorProfile) {
+    name.copy(plan->apparmor_profile, sizeof(plan->apparmor_profile) - 1);
+  } else if (!profile.is_null() ||
+             SecurityLabelOf(proc) != SecurityLabelOf("/proc/self")) {
     return absl::UnimplementedError("it has an AppArmor or SELinux label");
+  }
   PosixDisk disk;
   for (const std::string kind : {"/ns/user", "/ns/time"}) {
     if (disk.ReadLink(proc + kind).value_or("") !=

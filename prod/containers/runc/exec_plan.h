@@ -1,6 +1,6 @@
 // What the agent asks of mesos-init in place of `runc exec --detach`:
 //
-//   mesos-init --enter=2 PLAN_FILE RUNTIME ARGUMENT...
+//   mesos-init --enter=3 PLAN_FILE RUNTIME ARGUMENT...
 //
 // It removes PLAN_FILE, starts the process, writes its pid to the pid file and
 // exits with 0. If the container lacks the program, it says so in the log and
@@ -19,7 +19,7 @@ namespace quorate::prod {
 
 // Raise the number with each change of the plan: an upgrade replaces the
 // program while the old agent still runs.
-inline constexpr char kEnterOption[] = "--enter=2";
+inline constexpr char kEnterOption[] = "--enter=3";
 
 // The package's profile, which keeps those of the host out of containers.
 inline constexpr char kAppArmorProfile[] = "quorate-container";
@@ -43,7 +43,7 @@ struct ExecPlan {
   uint64_t inheritable = 0;
   uint64_t ambient = 0;
   bool no_new_privileges = false;
-  bool has_apparmor_profile = false;
+  char apparmor_profile[32] = {};  // Empty if there is none.
   bool has_rlimit[RLIM_NLIMITS] = {};
   rlimit rlimits[RLIM_NLIMITS] = {};
 

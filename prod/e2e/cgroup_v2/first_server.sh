@@ -3,7 +3,7 @@
 
 serves() { [ "$(curl -s -m 5 http://203.0.113.10:8000/)" = hello ]; }
 resolves() { getent ahostsv4 "$1" | grep -q '^203.0.113.10 '; }
-lacks() { ! grep -q "$@"; }
+lacks() { ! grep "$@"; }
 enforces() { grep -qx "$1 (enforce)" /sys/kernel/security/apparmor/profiles; }
 in_service() { mesos exec --timeout=1mins "$@" </dev/null; }
 # Prints the error with which a service opens a socket through socketcall, or 0.
@@ -34,6 +34,7 @@ if [ ! -e installed ]; then
   check "the open profile allows AF_ALG" test "$(socket_error /shop/tools alg)" -ne 13
   check "the open profile forbids nothing" in_service /shop/tools sh -ec '
     grep quorate-container-open /proc/1/attr/current
+    grep quorate-container-open /proc/self/attr/current
     mount -t tmpfs none /tmp; mount --bind /bin /site; mount -o remount,ro /tmp
     mount --make-rshared /tmp; umount /site; unshare -Urn ip link set lo up
     sleep 9 & cat /proc/$!/environ >/dev/null; kill $!'
