@@ -70,6 +70,8 @@ class Debian12Test(ToolsTest):
         self.deploy("PUT", "/v2/apps/db/store", {**writer(data=NAMED), "cmd": (
             "while sleep 0.5; do mv data/ping data/pong; done")})
         server, repository = self.enterContext(self.s3())
+        # A backup with data would not displace one of an empty volume.
+        (self.directory() / "big").write_text("first")
         self.mesos(*BACKUP, *self.flags[1:], repository, "--keep=1",
                    "--before=")
         content = os.urandom(4 << 20)
