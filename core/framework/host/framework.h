@@ -114,8 +114,4 @@ using FrameworkFactory =
 
 }  // namespace quorate::framework_host
 
-namespace quorate {
-namespace shell = framework_host;
-}  // namespace quorate
-
 #endif  // QUORATE_CORE_FRAMEWORK_HOST_FRAMEWORK_H_

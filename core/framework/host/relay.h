@@ -33,8 +33,4 @@ class Relay final {
 
 }  // namespace quorate::framework_host
 
-namespace quorate {
-namespace shell = framework_host;
-}  // namespace quorate
-
 #endif  // QUORATE_CORE_FRAMEWORK_HOST_RELAY_H_

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/json/large_json.h"
 #include "core/cli/migration/definitions.h"
-#include "core/cli/migration/reading/large_json.h"
 #include "core/protocol/client/cluster.h"
 #include "core/protocol/client/instances.h"
 #include "core/protocol/wire/names.h"
@@ -31,33 +31,34 @@ absl::Status Append(absl::StatusOr<Value> record, const char* id,
   return absl::OkStatus();
 }
 
-OnItem Into(Export::Records& records, const char* id) {
+json::OnItem Into(Export::Records& records, const char* id) {
   return [&records, id](absl::string_view text) {
     return Append(json::Parse(text), id, records);
   };
 }
 
 absl::Status ReadList(absl::string_view object, const char* key,
-                      OnItem on_item) {
+                      json::OnItem on_item) {
   return json::ReadObject(object, {{key, std::move(on_item)}}, /*required=*/key)
       .status();
 }
 
 // For the JSON of a protobuf, which omits an empty list.
 absl::Status ReadListIfAny(absl::string_view object, const char* key,
-                           OnItem on_item) {
-  return ReadObject(object, {{key, std::move(on_item)}}).status();
+                           json::OnItem on_item) {
+  return json::ReadObject(object, {{key, std::move(on_item)}}).status();
 }
 
 absl::Status AddFramework(absl::string_view text, Export& out) {
-  return Append(ReadObject(text,
-                           {{"tasks", Into(out.tasks, "id")},
-                            {"unreachable_tasks", Into(out.tasks, "id")},
-                            {"executors", Into(out.executors, "executor_id")},
-                            {"completed_tasks", nullptr},
-                            {"offers", nullptr}},
-                           /*required=*/"tasks"),
-                "id", out.frameworks);
+  return Append(
+      json::ReadObject(text,
+                       {{"tasks", Into(out.tasks, "id")},
+                        {"unreachable_tasks", Into(out.tasks, "id")},
+                        {"executors", Into(out.executors, "executor_id")},
+                        {"completed_tasks", nullptr},
+                        {"offers", nullptr}},
+                       /*required=*/"tasks"),
+      "id", out.frameworks);
 }
 
 // Before Mesos 1.9, a guarantee was also a limit.
@@ -97,9 +98,9 @@ absl::Status AddGroup(absl::string_view text, int depth, Export& out) {
     if (pod.ok() && (*pod)["spec"].is_object()) pod = Value((*pod)["spec"]);
     return Append(std::move(pod), "id", out.pods);
   };
-  RETURN_IF_ERROR(Append(ReadObject(text, {{"apps", Into(out.apps, "id")},
-                                           {"pods", add_pod},
-                                           {"groups", defer}}),
+  RETURN_IF_ERROR(Append(json::ReadObject(text, {{"apps", Into(out.apps, "id")},
+                                                 {"pods", add_pod},
+                                                 {"groups", defer}}),
                          "id", out.groups));
   for (const absl::string_view child : children) {
     RETURN_IF_ERROR(AddGroup(child, depth + 1, out));
@@ -114,13 +115,13 @@ absl::Status AddState(absl::string_view body, Export& out) {
     return AddFramework(text, out);
   };
   ASSIGN_OR_RETURN(Value cluster,
-                   ReadObject(body,
-                              {{"frameworks", add},
-                               {"orphan_tasks", Into(out.tasks, "id")},
-                               {"completed_frameworks", nullptr},
-                               {"slaves", nullptr},
-                               {"recovered_slaves", nullptr}},
-                              /*required=*/"frameworks"));
+                   json::ReadObject(body,
+                                    {{"frameworks", add},
+                                     {"orphan_tasks", Into(out.tasks, "id")},
+                                     {"completed_frameworks", nullptr},
+                                     {"slaves", nullptr},
+                                     {"recovered_slaves", nullptr}},
+                                    /*required=*/"frameworks"));
   if (!client::As<client::MasterState>(cluster).activated_agents) {
     return absl::InvalidArgumentError("the answer is not a master's state");
   }
@@ -129,10 +130,11 @@ absl::Status AddState(absl::string_view body, Export& out) {
 }
 
 absl::Status AddAgents(absl::string_view body, Export& out) {
-  return ReadObject(body,
-                    {{"slaves", Into(out.agents, "id")},
-                     {"recovered_slaves", Into(out.recovered_agents, "id")}},
-                    /*required=*/"slaves")
+  return json::ReadObject(
+             body,
+             {{"slaves", Into(out.agents, "id")},
+              {"recovered_slaves", Into(out.recovered_agents, "id")}},
+             /*required=*/"slaves")
       .status();
 }
 
@@ -141,13 +143,13 @@ absl::Status AddRoles(absl::string_view body, Export& out) {
 }
 
 absl::Status AddWeights(absl::string_view body, Export& out) {
-  return ReadItems(body, Into(out.weights, "role"));
+  return json::ReadItems(body, Into(out.weights, "role"));
 }
 
 absl::Status AddQuotas(absl::string_view body, Export& out) {
   Export::Records infos;
-  RETURN_IF_ERROR(ReadObject(body, {{"configs", Into(out.quotas, "role")},
-                                    {"infos", Into(infos, "role")}})
+  RETURN_IF_ERROR(json::ReadObject(body, {{"configs", Into(out.quotas, "role")},
+                                          {"infos", Into(infos, "role")}})
                       .status());
   if (!out.quotas.empty()) return absl::OkStatus();
   for (const Value& record : infos) {
@@ -194,11 +196,11 @@ absl::Status AddInstances(absl::string_view body, Export& out) {
 }
 
 absl::Status AddPodInstances(absl::string_view body, Export& out) {
-  return ReadItems(body, [&](absl::string_view text) {
+  return json::ReadItems(body, [&](absl::string_view text) {
     Export::Records instances;
     ASSIGN_OR_RETURN(
         const Value pod,
-        ReadObject(text, {{"instances", Into(instances, nullptr)}}));
+        json::ReadObject(text, {{"instances", Into(instances, nullptr)}}));
     for (Value& instance : instances) {
       if (IsOnlyReserved(client::As<client::PodInstance>(instance))) {
         instance = With(instance, "status", Value(std::string("TERMINAL")));
@@ -211,7 +213,7 @@ absl::Status AddPodInstances(absl::string_view body, Export& out) {
 }
 
 absl::Status AddDeployments(absl::string_view body, Export& out) {
-  return ReadItems(body, Into(out.deployments, "id"));
+  return json::ReadItems(body, Into(out.deployments, "id"));
 }
 
 absl::Status AddIdleResidents(absl::string_view body, Export& out) {
@@ -231,7 +233,7 @@ absl::Status AddIdleResidents(absl::string_view body, Export& out) {
 }
 
 absl::Status AddJobs(absl::string_view body, Export& out) {
-  return ReadItems(body, [&out](absl::string_view text) {
+  return json::ReadItems(body, [&out](absl::string_view text) {
     const absl::StatusOr<Value> job = json::Parse(text);
     // The job of a project follows from its service, which is exported.
     if (job.ok() && !wire::ServiceOfJob((*job)["name"].AsString()).empty())
