@@ -59,7 +59,7 @@ struct Scenario {
 
 // Returns all scenarios that are linked into this program, sorted by name.
 const std::vector<Scenario>& All();
-// Returns the scenario with this current or former name, or null.
+// Returns the scenario with this name, or null.
 const Scenario* FindScenario(absl::string_view name);
 
 class Registration {

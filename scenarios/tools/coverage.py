@@ -26,6 +26,7 @@ EXCUSED = pathlib.Path("scenarios/tools/unexecuted.txt")
 # counters.
 JUDGED = re.compile(r"core/(log/(paxos|storage|node)|coordination/registry)"
                     r"/(?!registry_backup)\w+\.cc$"
+                    r"|core/protocol/work_dir/records\.cc$"
                     r"|core/agent/\w+/"
                     r"(checkpoint|records|recover|recovery|run_log"
                     r"|status_updates|store|updates)\.cc$")

@@ -1,5 +1,5 @@
-// Closes the guarded host ports of overlay/restricted_ports.h, with or without
-// the cluster network. The rules outlive the agent's process.
+// Closes the guarded host ports of network/addresses/restricted_ports.h, with
+// or without the cluster network. The rules outlive the agent's process.
 //
 // Nothing is closed before a master has named the cluster's hosts, because that
 // could cut off a load balancer.

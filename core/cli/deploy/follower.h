@@ -1,6 +1,6 @@
 // The decisions of a follower, the task that fetches and builds the commits of
 // one project. It keeps nothing that its successor needs: Marathon stores each
-// commit's progress (marathon/engine/projects/commits.h).
+// commit's progress (marathon/projects/commits.h).
 
 #ifndef QUORATE_CORE_CLI_DEPLOY_FOLLOWER_H_
 #define QUORATE_CORE_CLI_DEPLOY_FOLLOWER_H_

@@ -14,7 +14,7 @@
 
 namespace quorate::client {
 
-// The codes on which commands act. marathon/admission/admission.cc has others.
+// The codes on which commands act. marathon/api/admission has others.
 inline constexpr char kMarathonPortCode[] = "marathon-port";
 inline constexpr char kSharedAliasCode[] = "forbidden-alias";
 inline constexpr char kUdpPrivilegeCode[] = "forbidden-udp-port";

@@ -1,4 +1,4 @@
-// Clears an agent whose host is shutting down (wire/evacuation/power_off.h).
+// Clears an agent whose host is shutting down (protocol/wire/power_off.h).
 //
 // At first its instances move as in a drain. Then those that remain are
 // withdrawn and stopped. The agent limits the time of both phases.

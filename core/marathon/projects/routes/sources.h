@@ -1,4 +1,4 @@
-// The routes for the sources of projects; see engine/projects/sources.h.
+// The routes for the sources of projects; see projects/sources.h.
 
 #ifndef QUORATE_CORE_MARATHON_PROJECTS_ROUTES_SOURCES_H_
 #define QUORATE_CORE_MARATHON_PROJECTS_ROUTES_SOURCES_H_
