@@ -43,6 +43,8 @@ class Server(processes.Process):
         self._members = members
         self._number = number
         self._is_standalone = False
+        self._own_lines = ""
+        self.has_log_directory = False
 
     def launch(self):
         """Starts it, unless it runs, with the data that it had."""
@@ -53,8 +55,10 @@ class Server(processes.Process):
         data.chmod(0o700)  # It may hold the definitions of apps and jobs.
         (data / "myid").write_text("%d\n" % self._number)
         config = self.folder / "zoo.cfg"
-        config.write_text(_CONFIG % (data, self.port)
-                          + ("" if self._is_standalone else self._members))
+        config.write_text(
+            _CONFIG % (data, self.port)
+            + f"dataLogDir={self.folder}/logs\n" * self.has_log_directory
+            + (self._own_lines if self._is_standalone else self._members))
         self.start(
             [
                 "java",
@@ -69,14 +73,22 @@ class Server(processes.Process):
             ]
         )
 
-    def reinstall(self, is_standalone: bool = True) -> None:
-        """Restarts it without its data, and by default without its peers."""
+    def reinstall(self, is_standalone: bool = True,
+                  lists_itself: bool = False) -> None:
+        """Restarts it without its data, and by default without its peers. If
+        it `lists_itself`, it is then an ensemble of one."""
         if handle := self.handle():
             with handle:
                 handle.signal(signal.SIGKILL)
                 handle.wait(60)
         shutil.rmtree(self.folder / "data")
+        if self.has_log_directory:
+            shutil.rmtree(self.folder / "logs")
         self._is_standalone = is_standalone
+        self._own_lines = "".join(
+            f"standaloneEnabled=false\n{line}\n"
+            for line in self._members.splitlines()
+            if lists_itself and line.startswith(f"server.{self._number}="))
         self.launch()
 
     def rejoin(self) -> None:

@@ -311,18 +311,21 @@ SCENARIO(Store, WorksWithoutARecordOrAPathOfTheMasters) {
   EXPECT_NOW(c.Get(c.group.AwaitLeader(), "a").body == "1");
 }
 
+// The seed chooses what the server's configuration shows.
 SCENARIO(Store, IsNotCreatedWhileOnlyAStandaloneServerAnswers) {
+  const auto config = static_cast<sim::Ensemble::LoneConfig>(world.seed() % 3);
   KeyValueCluster c(world, StoreKind::kZooKeeper, 1);
   FrameworkHostNode& only = c.group.AwaitLeader();
   EXPECT_NOW(c.Put(only, "a", "1") == 200);
   const std::vector<sim::Host*>& servers = c.cluster.zookeepers();
-  const sim::Ensemble& alone = c.cluster.zookeeper().Reinstall(*servers[0]);
+  const sim::Ensemble& alone =
+      c.cluster.zookeeper().Reinstall(*servers[0], config);
   servers[1]->LosePower();
   only.Kill();
   only.Restart();
   world.RunFor(1min);
   EXPECT_SAFE(alone.List("/").size() == 1);
-  EXPECT_NOW(absl::StrContains(c.Get(only, "a").body, "runs standalone"));
+  EXPECT_NOW(absl::StrContains(c.Get(only, "a").body, "may have other data"));
   servers[1]->Boot();
   EXPECT_NOW(c.Get(c.group.AwaitLeader(), "a").body == "1");
 }
@@ -339,6 +342,21 @@ SCENARIO(Store, ThreeStandaloneServersGetOneStore) {
   EXPECT_SAFE(stores == 1);
   for (const FrameworkHostNode* node : c.group.instances())
     EXPECT_NOW(c.Put(*node, "a", "1") == 200);
+}
+
+SCENARIO(Store, ADeniedParentIsNamed) {
+  KeyValueCluster c(world, StoreKind::kZooKeeper, 1);
+  FrameworkHostNode& only = c.group.AwaitLeader();
+  only.Kill();
+  REQUIRE_NOW(
+      ZooKeeperClient(world, c).Run({{Operation::Kind::kCreate, "/prod"}}));
+  c.cluster.zookeeper().Restrict("/prod", "other:secret");
+  only.ChangeFlags([](auto& flags) { flags.store.zookeeper->path = "/prod/a"; });
+  only.Restart();
+  world.RunFor(5s);
+  EXPECT_NOW(absl::StrContains(
+      c.Get(only, "a").body,
+      "the ACL of /prod does not let this user create /prod/a;"));
 }
 
 SCENARIO(Store, ACopiedCandidateThatCannotBeDeletedIsNamed) {

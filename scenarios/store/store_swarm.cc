@@ -18,13 +18,46 @@ sim::Plan DrawPlan(uint64_t seed) {
   plan.Add({"read", Kind::kWork, random->Below(2000), 0, 100000});
   plan.Add({"value-bytes", Kind::kSize, uint64_t{16} << random->Below(8), 1,
             1 << 20});
+  plan.Add({"few-records", Kind::kOption, random->Below(2), 0, 1});
   return plan;
+}
+
+constexpr size_t kFewRecords = 8;
+
+void LimitRecords(sim::FrameworkHostGroup& group) {
+  for (sim::FrameworkHostNode* node : group.instances()) {
+    node->ChangeFlags(
+        [](auto& flags) { flags.store.zk_snapshot_records = kFewRecords; });
+    node->Kill();
+    node->Restart();
+  }
+}
+
+// However small the changes are, a snapshot soon replaces their znodes.
+void ExpectFewRecords(sim::World& world, sim::FrameworkHostSwarm& swarm,
+                      int& changes) {
+  const auto records = [&] {
+    return swarm.cluster().zookeeper().List("/keyvalue/store").size();
+  };
+  const sim::FrameworkHostNode& leader = swarm.group().AwaitLeader();
+  size_t shrinkages = 0;
+  for (size_t i = 0; i < 4 * kFewRecords; ++i) {
+    const size_t before = records();
+    swarm.client().Call(leader.address(), "POST",
+                        absl::StrCat("/change?id=", ++changes));
+    world.RunFor(1s);
+    shrinkages += records() <= before ? 1 : 0;
+  }
+  EXPECT_NOW(shrinkages >= 3);
 }
 
 void RunSwarm(sim::World& world, const sim::Plan& plan) {
   KeyValue framework(world);
   sim::FrameworkHostSwarm swarm(world, plan, KeyValue::kName,
                                 framework.factory());
+  const bool has_few_records =
+      plan.at("few-records") != 0 && plan.at("zookeeper-store") != 0;
+  if (has_few_records) LimitRecords(swarm.group());
   const auto ignore = [](const http::Response&) {};
   int changes = 0;
   swarm.Recur("change", [&](io::Random& random) {
@@ -54,6 +87,7 @@ void RunSwarm(sim::World& world, const sim::Plan& plan) {
     EXPECT_NOW(swarm.client().Call(node->address(), "POST", target).status ==
                200);
   }
+  if (has_few_records) ExpectFewRecords(world, swarm, changes);
 }
 
 const Registration store_swarm({"Swarm.Store", nullptr, DrawPlan, RunSwarm});

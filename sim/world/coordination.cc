@@ -27,6 +27,8 @@ absl::Status QuotaExceeded() {
   return absl::ResourceExhaustedError("a quota is exceeded");
 }
 
+constexpr char kConfigPath[] = "/zookeeper/config";
+
 absl::StatusOr<io::Znode> GetFrom(const ZnodeTree& tree,
                                   const std::string& path) {
   const ZnodeTree::Node* node = tree.Find(path);
@@ -68,14 +70,17 @@ Ensemble::Ensemble(World& world, std::vector<Host*> servers, const Host* only)
       absent_.insert(server->name());
     }
   }
-  if (size_ > 1) {
-    Commit({.kind = Change::Kind::kSet,
-            .path = "/zookeeper/config",
-            .data = "server.1=..."});
-  }
+  if (size_ > 1) WriteConfig();
   if (!servers_.empty()) CheckSessions();
 }
 Ensemble::~Ensemble() = default;
+
+void Ensemble::WriteConfig() {
+  std::string lines;
+  for (size_t i = 1; i <= size_; ++i)
+    absl::StrAppend(&lines, "server.", i, "=...\n");
+  Commit({.kind = Change::Kind::kSet, .path = kConfigPath, .data = lines});
+}
 
 bool Ensemble::Reach(const Host& one, const Host& other) const {
   const Network& network = servers_.front()->network();
@@ -134,13 +139,15 @@ void Ensemble::Pause(const Host& server) {
   for (const auto& [id, client] : clients_) client->OnServerPaused();
 }
 
-Ensemble& Ensemble::Reinstall(const Host& server) {
+Ensemble& Ensemble::Reinstall(const Host& server, LoneConfig config) {
   world_.Note(server.name(), "is reinstalled", uint64_t{0});
   absent_.insert(server.name());
   for (const auto& [id, client] : clients_) client->OnServerStopped(server);
   Ensemble& alone =
       *standalones_.emplace_back(new Ensemble(world_, servers_, &server));
   alone.next_session_ = kLeader * std::ssize(standalones_);
+  if (config == LoneConfig::kOwnLine) alone.WriteConfig();
+  if (config == LoneConfig::kMissing) alone.Remove(kConfigPath);
   return alone;
 }
 

@@ -87,9 +87,16 @@ class Ensemble {
   Host* AnyFollower(io::Random& random) const;
   // The server accepts connections and answers nothing, as after SIGSTOP.
   void Pause(const Host& server);
-  // The server starts empty and without its server.N lines. The result is the
-  // ensemble that it forms alone, and lives as long as this one.
-  Ensemble& Reinstall(const Host& server);
+  // What a server without peers has in /zookeeper/config.
+  enum class LoneConfig {
+    kEmpty,
+    kOwnLine,  // With standaloneEnabled=false.
+    kMissing,  // Before ZooKeeper 3.5.
+  };
+  // The server starts empty and without its peers' server.N lines. The result
+  // is the ensemble that it forms alone, and lives as long as this one.
+  Ensemble& Reinstall(const Host& server,
+                      LoneConfig config = LoneConfig::kEmpty);
   // Undoes either, and the server catches up.
   void Rejoin(const Host& server);
 
@@ -175,6 +182,7 @@ class Ensemble {
   bool CanLead(const Host& server) const;
   void Elect();
 
+  void WriteConfig();
   void Commit(ZnodeTree::Change change);
   void Apply(size_t server, const ZnodeTree::Change& change);
   void ApplyLate(size_t server);

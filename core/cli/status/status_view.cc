@@ -103,7 +103,9 @@ Part ZooKeeperPart(const std::vector<std::string>& servers,
               ? "clients use only this server, so keep its data when you add "
                 "the server.N lines to each zoo.cfg"
               : "stop it, add the server.N lines to its zoo.cfg, empty its "
-                "dataDir except for myid, and start it"));
+                "dataDir except for myid, and its dataLogDir, and start it"));
+    } else if (!choice) {
+      strangers = {election::DescribeDoubt(views)};
     } else if (view->second < choice->view) {
       strangers.push_back(absl::StrCat(
           server, " lacks ", anchor,

@@ -10,6 +10,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/coordination/election/ensemble_session.h"
+#include "core/coordination/election/znode_path.h"
 #include "io/urgent_session.h"
 
 namespace quorate::election {
@@ -133,7 +134,7 @@ void ClusterRecord::OnFormerRecord(absl::StatusOr<io::Znode> former) {
   } else if (!absl::IsNotFound(former.status())) {
     return Retry(former.status());
   }
-  if (former_ || !claim_.empty()) return Create(path_.find('/', 1));
+  if (former_ || !claim_.empty()) return Create();
   Probe(path_, [this](const absl::Status& status) {
     if (absl::IsNotFound(status)) return Found(std::nullopt);
     status.ok() ? Get(status) : Retry(status);
@@ -179,22 +180,16 @@ void ClusterRecord::OnCopied(const std::string& content) {
   });
 }
 
-void ClusterRecord::Create(size_t end) {
-  const bool last = end == std::string::npos;
-  session_->Create(path_.substr(0, end), last ? former_.value_or(claim_) : "",
-                   {}, [this, end, last](absl::StatusOr<std::string> path) {
-                     // A client without the create permission gets
-                     // PermissionDenied even if the znode exists.
-                     if (!path.ok() && !absl::IsAlreadyExists(path.status()) &&
-                         !absl::IsPermissionDenied(path.status()) &&
-                         !absl::IsNotFound(path.status())) {
-                       return Retry(path.status());
-                     }
-                     if (!last) return Create(path_.find('/', end + 1));
-                     // Read it back even after a create: another master may
-                     // have been first.
-                     Get(path.status());
-                   });
+// The record is read even after its creation, because another master may have
+// been first.
+void ClusterRecord::Create() {
+  CreateWithAncestors(*session_, path_, former_.value_or(claim_),
+                      [this](const absl::Status& status) {
+                        const bool may_exist = status.ok() ||
+                                               absl::IsAlreadyExists(status) ||
+                                               absl::IsPermissionDenied(status);
+                        may_exist ? Get(status) : Retry(status);
+                      });
 }
 
 void ClusterRecord::Retry(const absl::Status& status) {

@@ -69,8 +69,7 @@ class ClusterRecord final : public io::CoordinationSession::Listener {
   void Report(const std::string& problem);
   // `created` is the result of the attempt to create the record, if any.
   void Get(const absl::Status& created);
-  // Creates the path up to index `end`, then the rest, then the record.
-  void Create(size_t end);
+  void Create();
   void Retry(const absl::Status& status);
   void Found(std::optional<std::string> content);
 

@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/coordination/election/ensemble_survey.h"
 #include "io/status_macros.h"
@@ -129,7 +128,7 @@ class EnsembleSession final : public io::CoordinationSession,
     const std::optional<ServerChoice> choice =
         ChooseServers(options_.url.servers, views);
     if (!choice) {
-      if (!views.empty()) options_.on_doubt(Doubt(views.begin()->first));
+      if (!views.empty()) options_.on_doubt(DescribeDoubt(views));
       // Slow servers keep their time, but an answer must not grow stale.
       return views.empty() ? DecideAfter(kSurveyTimeout) : BeginSurvey();
     }
@@ -149,13 +148,6 @@ class EnsembleSession final : public io::CoordinationSession,
   void EndSurvey() {
     survey_.reset();
     decision_.Cancel();
-  }
-
-  static std::string Doubt(const std::string& server) {
-    return absl::StrCat(
-        "the ZooKeeper server ", server,
-        " runs standalone, and those that do not answer may have other data; "
-        "start them, or list only this one if it is the only server");
   }
 
   io::Environment& environment_;

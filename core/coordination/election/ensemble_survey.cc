@@ -4,10 +4,30 @@
 #include <set>
 #include <utility>
 
-namespace quorate::election {
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 
-// A znode that may not be read exists. Servers before 3.5 have no config, and
-// get the benefit of the doubt.
+namespace quorate::election {
+namespace {
+
+ServerView ViewOf(bool has_anchor, const absl::StatusOr<io::Znode>& config) {
+  if (!config.ok()) return {has_anchor, true};
+  size_t servers = 0;
+  for (const absl::string_view line : absl::StrSplit(config->data, '\n'))
+    servers += absl::StartsWith(line, "server.") ? 1 : 0;
+  return {has_anchor, servers > 1, servers};
+}
+
+// Of equal views, this is the first.
+const ServerViews::value_type& BestOf(const ServerViews& views) {
+  return *std::ranges::max_element(views, std::less(),
+                                   &ServerViews::value_type::second);
+}
+
+}  // namespace
+
+// A znode that may not be read exists.
 void ReadView(io::CoordinationSession& session, const std::string& anchor,
               std::function<void(ServerView)> done) {
   const auto has_anchor = std::make_shared<bool>();
@@ -19,17 +39,19 @@ void ReadView(io::CoordinationSession& session, const std::string& anchor,
                 if (absl::IsUnavailable(config.status()) ||
                     absl::IsAborted(config.status()))
                   return;
-                done({*has_anchor, !config.ok() || !config->data.empty()});
+                done(ViewOf(*has_anchor, config));
               });
 }
 
 std::optional<ServerChoice> ChooseServers(
     const std::vector<std::string>& listed, const ServerViews& views) {
   if (views.empty()) return std::nullopt;
-  const auto& [first, best] =
-      *std::ranges::max_element(views, {}, &ServerViews::value_type::second);
+  const auto& [first, best] = BestOf(views);
   const size_t servers = std::set(listed.begin(), listed.end()).size();
-  if (!best.is_in_ensemble && 2 * views.size() < servers) return std::nullopt;
+  const bool speaks_for_all =
+      best.is_in_ensemble &&
+      (best.has_anchor || 2 * best.configured_servers > servers);
+  if (!speaks_for_all && 2 * views.size() < servers) return std::nullopt;
   // Standalone servers share no data, so all clients take the same one.
   if (!best.is_in_ensemble) return ServerChoice{best, {first}};
   ServerChoice choice{best, listed};
@@ -37,6 +59,16 @@ std::optional<ServerChoice> ChooseServers(
     return views.contains(server) && views.at(server) < choice.view;
   });
   return choice;
+}
+
+std::string DescribeDoubt(const ServerViews& views) {
+  const auto& [server, view] = BestOf(views);
+  return absl::StrCat(
+      "the ZooKeeper server ", server,
+      view.is_in_ensemble ? " is empty, and may belong to another ensemble"
+                          : " runs standalone",
+      ", and those that do not answer may have other data; start them, or "
+      "remove them from the URL if they no longer exist");
 }
 
 class EnsembleSurvey::Probe final : public io::CoordinationSession::Listener {

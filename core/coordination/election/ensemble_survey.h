@@ -2,7 +2,7 @@
 //
 // A server that is reinstalled without its server.N lines runs standalone. It
 // then serves a tree of its own, and ZooKeeper's client cannot tell. Two facts
-// show it: its /zookeeper/config is empty, and it lacks the *anchor*, a
+// show it: its /zookeeper/config lists no peer, and it lacks the *anchor*, a
 // persistent znode that the cluster has written.
 
 #ifndef QUORATE_CORE_COORDINATION_ELECTION_ENSEMBLE_SURVEY_H_
@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "core/coordination/election/master_url.h"
@@ -23,9 +24,14 @@ namespace quorate::election {
 // What one server says. The greater of two views is the one to trust.
 struct ServerView {
   bool has_anchor = false;
+  // Also true if the server does not show its configuration, as before 3.5.
   bool is_in_ensemble = false;
+  size_t configured_servers = 0;
 
-  friend auto operator<=>(const ServerView&, const ServerView&) = default;
+  friend bool operator<(const ServerView& a, const ServerView& b) {
+    return std::tie(a.has_anchor, a.is_in_ensemble) <
+           std::tie(b.has_anchor, b.is_in_ensemble);
+  }
 };
 inline constexpr ServerView kSoundView = {true, true};
 // The servers that have answered, by their names in the URL.
@@ -40,11 +46,15 @@ struct ServerChoice {
   ServerView view;  // A server with a lesser one must not be used.
   std::vector<std::string> servers;
 };
-// Chooses among the `listed` servers. There is no choice yet if the answers
-// come only from a minority of standalone servers, because the others may have
-// newer data.
+// Chooses among the `listed` servers. A minority of them decides only if it is
+// part of an ensemble, and either has the anchor or is configured with as many
+// servers as make a majority. Otherwise there is no choice yet, because the
+// silent servers may have the data.
 std::optional<ServerChoice> ChooseServers(
     const std::vector<std::string>& listed, const ServerViews& views);
+
+// Says why these views allow no choice, and what the operator can do.
+std::string DescribeDoubt(const ServerViews& views);
 
 // Asks each server on a session of its own, until it is destroyed.
 class EnsembleSurvey {

@@ -7,7 +7,9 @@
 namespace quorate::election {
 namespace {
 
-constexpr ServerView kEmptyMember = {.is_in_ensemble = true};
+constexpr ServerView kEmptyMember = {false, true, 3};
+// Before ZooKeeper 3.5, a server does not show its configuration.
+constexpr ServerView kEmptyAndOld = {false, true, 0};
 constexpr ServerView kStandaloneWithData = {.has_anchor = true};
 constexpr ServerView kEmptyStandalone = {};
 
@@ -31,10 +33,23 @@ TEST(ChooseServers, OfThree) {
       {{{"a", kEmptyMember}, {"b", kEmptyStandalone}}, "ca"},
       {{{"a", kEmptyMember}, {"b", kStandaloneWithData}}, "b"},
       {{{"b", kStandaloneWithData}}, "wait"},
+      {{{"a", kEmptyAndOld}}, "wait"},
+      {{{"a", kEmptyAndOld}, {"b", kEmptyAndOld}}, "cba"},
+      {{{"a", kEmptyAndOld}, {"b", kEmptyMember}}, "cba"},
+      {{{"a", kEmptyAndOld}, {"b", kSoundView}}, "cb"},
+      {{{"a", kSoundView}}, "cba"},
       {{{"b", kEmptyStandalone}, {"c", kEmptyStandalone}}, "b"},
   };
   for (const auto& [views, chosen] : cases)
     EXPECT_EQ(Choose({"c", "b", "a"}, views), chosen);
+}
+
+TEST(ChooseServers, AMinoritysOwnEnsembleIsTrustedOnlyWithTheData) {
+  const std::vector<std::string> five = {"a", "b", "c", "d", "e"};
+  constexpr ServerView kEmpty = {false, true, 2};
+  constexpr ServerView kUsed = {true, true, 2};
+  EXPECT_EQ(Choose(five, {{"a", kEmpty}, {"b", kEmpty}}), "wait");
+  EXPECT_EQ(Choose(five, {{"a", kUsed}, {"b", kUsed}}), "abcde");
 }
 
 TEST(ChooseServers, AStandaloneServerMayBeListedBesideADeadOne) {

@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/coordination/election/ensemble_session.h"
+#include "core/coordination/election/znode_path.h"
 #include "io/urgent_session.h"
 
 namespace quorate::election {
@@ -99,7 +100,7 @@ class Group::Core final : public io::CoordinationSession::Listener {
     session_id_ = session_id;
     expiry_.Cancel();
     unanswered_.Cancel();
-    EnsurePath(options_.url.path.find('/', 1));
+    EnsurePath();
   }
 
   void OnDisconnected() override {
@@ -127,21 +128,15 @@ class Group::Core final : public io::CoordinationSession::Listener {
   }
 
  private:
-  // Creates the prefix of the path that ends at `end`, then the next longer
-  // one; at the end reads the members.
-  void EnsurePath(size_t end) {
-    session_->Create(options_.url.path.substr(0, end), "", {},
-                     [this, end](absl::StatusOr<std::string> path) {
-                       // A client without the create permission gets
-                       // PermissionDenied even if the znode exists.
-                       if (!path.ok() &&
-                           !absl::IsAlreadyExists(path.status()) &&
-                           !absl::IsPermissionDenied(path.status())) {
-                         return Retry(path.status());
-                       }
-                       if (end == std::string::npos) return Read();
-                       EnsurePath(options_.url.path.find('/', end + 1));
-                     });
+  // After a denial, only the read shows whether the path exists.
+  void EnsurePath() {
+    CreateWithAncestors(
+        *session_, options_.url.path, "", [this](const absl::Status& status) {
+          const bool is_denied = absl::IsPermissionDenied(status);
+          if (!status.ok() && !absl::IsAlreadyExists(status) && !is_denied)
+            return Retry(status);
+          Read(is_denied ? status : absl::OkStatus());
+        });
   }
 
   void Retry(const absl::Status& status) {
@@ -152,19 +147,23 @@ class Group::Core final : public io::CoordinationSession::Listener {
                                options_.url.path, ": ",
                                DescribeRefusal(status)));
     retry_ = environment_.clock().RunAfter(kGroupRetryDelay, [this] {
-      if (connected_) EnsurePath(options_.url.path.find('/', 1));
+      if (connected_) EnsurePath();
     });
   }
 
-  void Read() {
+  // `denial` explains why the path may be missing.
+  void Read(const absl::Status& denial = absl::OkStatus()) {
     const uint64_t generation = ++generation_;
     session_->GetChildren(
         options_.url.path,
         [this, generation] {
           if (generation == generation_ && connected_) Read();
         },
-        [this, generation](absl::StatusOr<std::vector<std::string>> names) {
+        [this, generation,
+         denial](absl::StatusOr<std::vector<std::string>> names) {
           if (generation != generation_) return;
+          if (absl::IsNotFound(names.status()) && !denial.ok())
+            return Retry(denial);
           if (!names.ok()) return Retry(names.status());
           OnNames(generation, *names);
         });

@@ -29,6 +29,10 @@ class Journal {
   // that out without a record returns false, and drops `done`.
   virtual bool Confirm(std::function<void()> /*done*/) { return false; }
 
+  // Whether there are so many records that a snapshot must replace them,
+  // however small they are.
+  virtual bool IsCrowded() const { return false; }
+
   // Allows the records below `position` to be deleted.
   virtual void Truncate(uint64_t position) = 0;
 };

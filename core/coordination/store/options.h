@@ -52,6 +52,9 @@ struct StoreOptions {
   // The address of this instance's host name, if it listens at another one.
   // Other instances try it first.
   std::optional<io::Endpoint> named_address = {};
+  // A snapshot also starts at this many records. ZooKeeper's own tools cannot
+  // list more than about 65,000, because they refuse replies above 1 MiB.
+  uint64_t zk_snapshot_records = 30'000;
 };
 
 // Where the replicated log is; `mesos-log --path` takes this directory.

@@ -87,8 +87,9 @@ bool Writer::SnapshotIsDue() const {
   constexpr uint64_t kEntryOverhead = 16;
   const uint64_t snapshot_bytes =
       replay.state_bytes() + kEntryOverhead * state().size();
-  return replay.journal_bytes() >
-         2 * snapshot_bytes + options_.snapshot_slack_bytes;
+  return journal_.IsCrowded() ||
+         replay.journal_bytes() >
+             2 * snapshot_bytes + options_.snapshot_slack_bytes;
 }
 
 // Every earlier batch is applied, so a copied value is current unless this

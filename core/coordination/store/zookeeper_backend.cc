@@ -182,7 +182,8 @@ class ZooKeeperBackend final : public Backend,
             .url = *options_.zookeeper,
             .session_timeout = options_.zk_session_timeout,
             .candidate = absl::StrFormat("%s/%s_%010d", CandidatesPath(),
-                                         kLabel, *sequence_)},
+                                         kLabel, *sequence_),
+            .snapshot_records = options_.zk_snapshot_records},
         ZooKeeperJournal::Callbacks{
             .on_open =
                 [this](uint64_t epoch) {

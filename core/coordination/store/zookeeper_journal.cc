@@ -335,6 +335,11 @@ bool ZooKeeperJournal::Confirm(std::function<void()> done) {
   return true;
 }
 
+bool ZooKeeperJournal::IsCrowded() const {
+  return head_.next - std::max(head_.first, truncate_to_) >=
+         options_.snapshot_records;
+}
+
 void ZooKeeperJournal::Truncate(uint64_t position) {
   truncate_to_ = position;
   WriteNext();

@@ -46,6 +46,7 @@ class ZooKeeperJournal final : public Journal,
     // The znode that entitles this instance to write. If empty, the journal is
     // only read, and the leader is not disturbed.
     std::string candidate;
+    uint64_t snapshot_records = UINT64_MAX;  // See StoreOptions.
   };
   // None of these may destroy the journal. After on_lost or on_failed it does
   // nothing more.
@@ -68,6 +69,7 @@ class ZooKeeperJournal final : public Journal,
   const Replay& replay() const override { return replay_; }
   void Append(std::string record, OnAppended done) override;
   bool Confirm(std::function<void()> done) override;
+  bool IsCrowded() const override;
   void Truncate(uint64_t position) override;
 
   // Why ZooKeeper keeps refusing the current step, or empty.

@@ -45,6 +45,8 @@ class EnsembleTest(DaemonTest):
         cls.servers = zookeeper.ensemble(
             new_folder(), free_base_port(9), 3,
             "maxSessionTimeout=600000\nenforceQuota=true\n")
+        for server in cls.servers:
+            server.has_log_directory = True
         cls.addClassCleanup(processes.stop, cls.servers, 0)
 
     def setUp(self):
@@ -140,7 +142,31 @@ class EnsembleTest(DaemonTest):
         self.assertIn("\n[zookeeper]\n", alone.shell("ls /"))
         self.assertRegex(
             self.mesos("status", status=None),
-            f"zookeeper +degraded.*\n +{HOST}:{alone.port} runs standalone")
+            f"zookeeper +degraded.*\n +{HOST}:{alone.port} runs standalone"
+            ".*dataLogDir")
+
+    def test_a_minority_that_lists_only_itself_gets_no_store(self):
+        first = self.serving("marathon")
+        first.request("/v2/apps/kept", APP, "PUT")
+        first.stop(signal.SIGTERM)
+        alone, silent, _ = self.servers
+        alone.reinstall(lists_itself=True)
+        processes.stop([silent], 0)
+        await_true("it serves", alone.serves)
+        second = self.framework("marathon")
+        second.await_log("may have other data")
+        self.assertIn("\n[zookeeper]\n", alone.shell("ls /"))
+        silent.launch()
+        await_true("the app is back",
+                   lambda: request(second, "/v2/apps/kept").status == 200, 120)
+
+    def test_a_denied_parent_is_named(self):
+        self.servers[0].shell(
+            f"create {self.root}", f"create {self.root}/mesos",
+            f"setAcl {self.root} world:anyone:r")
+        self.framework("marathon").await_log(
+            f"the ACL of {self.root} does not let this user create "
+            f"{self.root}/marathon")
 
     def test_copied_candidates_are_deleted(self):
         copies = {

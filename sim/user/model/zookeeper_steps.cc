@@ -73,7 +73,9 @@ void ReinstallServer(Model& m) {
   Product& product = m.stack.product;
   const Host& server = *EnsembleOf(m).AnyFollower(m.random());
   m.Note(server.name() + " is reinstalled, and runs standalone");
-  const Ensemble& alone = EnsembleOf(m).Reinstall(server);
+  const Ensemble& alone = EnsembleOf(m).Reinstall(
+      server, m.stack.world.seed() % 4 == 3 ? Ensemble::LoneConfig::kOwnLine
+                                            : Ensemble::LoneConfig::kEmpty);
   for (int i = 0; i < 6; ++i) {
     m.Restart(m.Chance(30)
                   ? static_cast<Node&>(*m.OneOf(product.cluster.masters()))
