@@ -38,8 +38,9 @@ CHECKS = {
     # Every eighth seed runs scripts, which leaves 50 drawn runs.
     "sanitized-runs": "{bazel} run --config=fuzz //scenarios/stack:sim -- "
                       "--scenario=Swarm.Stack --first_seed={seed} --seeds=57",
+    "fuzz-log": "./dev fuzz log --seconds=3600",
     **{"fuzz-" + file.stem: f"./dev fuzz {file.stem} --seconds=300"
-       for file in sorted(pathlib.Path("fuzz").glob("log*.cc"))},
+       for file in sorted(pathlib.Path("fuzz").glob("log_*.cc"))},
     "packages": "./dev release --key={key} --output={output}",
     "default": "./dev test --full --strict-skips",
 }

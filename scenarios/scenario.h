@@ -8,7 +8,7 @@
 //
 // A scenario draws what it needs from `world`. It fails when an expectation
 // does not hold or a checker has called World::Fail; the failure prints the
-// cause, the last events, and the command that replays it.
+// cause, the faults and leaders before it, and the command that replays it.
 
 #ifndef QUORATE_SCENARIOS_SCENARIO_H_
 #define QUORATE_SCENARIOS_SCENARIO_H_
@@ -101,12 +101,13 @@ Outcome Run(const Scenario& scenario, uint64_t seed,
 // handlers use it to report the last events.
 const sim::World* RunningWorld();
 
-// Formats a failure: the cause, the last events and the replay command.
-// `replay_flags` is empty or begins with a space.
+// Formats a failure: the cause, the lines of a sim::Summary, the last events
+// and the replay command. `replay_flags` is empty or begins with a space.
 std::string Report(const std::string& scenario, uint64_t seed,
                    const std::string& cause,
                    const std::vector<std::string>& last_events,
-                   const std::string& replay_flags = "");
+                   const std::string& replay_flags = "",
+                   const std::vector<std::string>& summary = {});
 std::string ReplayCommand(const std::string& scenario, uint64_t seed);
 // World::RunUntil, which also shows the wait among the steps of the run.
 inline bool AwaitStep(sim::World& world, absl::string_view text,
@@ -162,6 +163,20 @@ void SetReplayProgram(const std::string& program);
                                    ": not within " #time ": " #condition)); \
       if (world.failure() || !world.defers_misses()) return;                \
     }                                                                       \
+  } while (false)
+
+// Lets `time` pass, and checks the condition after each event.
+#define EXPECT_THROUGHOUT(condition, time)                                   \
+  do {                                                                       \
+    if (quorate::scenarios::AwaitStep(                                       \
+            world, #time ", while " #condition,                              \
+            [&] { return !(condition); }, (time))) {                         \
+      world.FailExpectation(                                                 \
+          absl::StrCat(__FILE__, ":", __LINE__,                              \
+                       ": does not hold throughout " #time ": " #condition)); \
+      if (!world.defers_misses()) return;                                    \
+    }                                                                        \
+    if (world.failure()) return;                                             \
   } while (false)
 
 // As EXPECT_NOW, but a miss always ends the scenario. Use it for a condition

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -137,8 +138,9 @@ class LogCluster {
 
   // Asks a replica to lead, unless it does or tries already.
   void Elect(int i);
-  // Makes replica `i` hand its leadership to another replica at once.
-  void TransferLeadership(int i);
+  // Makes replica `i` hand its leadership to another replica at once, which is
+  // `successor` if that is available.
+  void TransferLeadership(int i, std::optional<int> successor = std::nullopt);
   // Returns the replicas that believe that they lead.
   std::vector<int> Leaders();
   // If replica `i` leads, appends an entry of slightly more than `bytes`. The
@@ -155,6 +157,10 @@ class LogCluster {
   void ReplaceId(int at, const std::string& old_id, int fresh);
   // The outcome of the latest membership change.
   std::optional<absl::Status> change_outcome;
+  // The operator's decisions that have succeeded: the ids that were removed and
+  // that no request has ever added, and the highest truncation.
+  std::vector<std::string> RemovedForGood() const;
+  uint64_t truncated() const { return truncated_; }
   // Starts a linearizable read at replica `i`. Fails the run if the answer
   // lacks an append that was acknowledged before the read began, or if no
   // quorum of the present members has confirmed the leader since.
@@ -182,6 +188,11 @@ class LogCluster {
   void NoteRepairs();
 
   uint64_t acknowledged() const { return durability_.acknowledged(); }
+  // Returns a condition that holds once an append that begins after this call
+  // is acknowledged. A late answer to an earlier one shows no progress.
+  std::function<bool()> NewAppendSucceeds() const {
+    return [this, first = next_payload_] { return succeeded_below_ > first; };
+  }
   // Whether every running replica has learned all that any replica has.
   bool Converged();
   // Returns the indexes of the voting replicas, as replica `i` knows them.
@@ -232,8 +243,12 @@ class LogCluster {
   LogDisks disks_;
   Durability durability_;
   uint64_t next_payload_ = 0;
+  uint64_t succeeded_below_ = 0;  // One past the last acknowledged payload.
   uint64_t reads_answered_ = 0;
   uint64_t read_back_ = 0;
+  uint64_t truncated_ = 0;
+  std::set<std::string> removed_;
+  std::set<std::string> asked_to_add_;
   bool members_changed_ = false;
   World::DiagnosticsHandle diagnostics_;
   std::vector<Machine> machines_;

@@ -1,6 +1,8 @@
 #include "fuzz/replica/mailbox.h"
 
 #include <glog/logging.h>
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/wire_format_lite.h>
 
 #include <chrono>
 #include <memory>
@@ -16,6 +18,12 @@ constexpr io::Duration kLatency = std::chrono::microseconds(100);
 // The middle ones are lost, because the oldest and the newest do most harm.
 constexpr size_t kMaxHeld = 200;
 constexpr size_t kMaxRecent = 32;
+constexpr size_t kMaxRequests = 100;
+
+using Kind = log::LogMessage::KindCase;
+constexpr Mailbox::Kinds kRequests =
+    kKinds<Kind::kHello, Kind::kPromise, Kind::kSlotQuery, Kind::kWrite,
+           Kind::kFetch, Kind::kPreVote, Kind::kTransfer>;
 
 log::LogMessage Parse(const std::string& payload) {
   log::LogMessage message;
@@ -23,9 +31,26 @@ log::LogMessage Parse(const std::string& payload) {
   return message;
 }
 
-bool Selects(Mailbox::Kinds kinds, const std::string& payload) {
-  if (kinds == 0 || kinds == Mailbox::kAllKinds) return kinds != 0;
-  return (kinds >> Parse(payload).kind_case() & 1) != 0;
+// Reads only the tags, because parsing each message would take much time.
+Mailbox::Kinds KindOf(absl::string_view payload) {
+  using google::protobuf::internal::WireFormatLite;
+  google::protobuf::io::CodedInputStream in(
+      reinterpret_cast<const uint8_t*>(payload.data()),
+      static_cast<int>(payload.size()));
+  for (;;) {
+    const uint32_t tag = in.ReadTag();
+    const int field = WireFormatLite::GetTagFieldNumber(tag);
+    if (field >= Kind::kHello && field <= Kind::kTransfer)
+      return Mailbox::Kinds{1} << field;
+    CHECK(WireFormatLite::SkipField(&in, tag));
+  }
+}
+
+std::string WithoutOptionalFields(absl::string_view payload) {
+  log::LogMessage message = Parse(std::string(payload));
+  message.mutable_write()->clear_previous_hash();
+  message.mutable_write()->clear_acked();
+  return message.SerializeAsString();
 }
 
 }  // namespace
@@ -49,8 +74,13 @@ class Mailbox::End final : public wire::Link {
   void Start(Listener* listener) override { listener_ = listener; }
   bool Send(absl::string_view payload) override {
     if (mailbox_ == nullptr) return false;
-    mailbox_->Post({from_, to_, mailbox_->pairs_[from_][to_].recipient,
-                    std::string(payload)});
+    const Kinds kind = KindOf(payload);
+    const bool is_shortened =
+        mailbox_->omits_optional_fields && kind == kKinds<Kind::kWrite>;
+    mailbox_->Post(
+        {from_, to_, mailbox_->pairs_[from_][to_].recipient,
+         is_shortened ? WithoutOptionalFields(payload) : std::string(payload),
+         kind});
     return true;
   }
   const wire::Handshake& peer() const override { return peer_; }
@@ -116,12 +146,17 @@ void Mailbox::Post(Message message) {
 
 void Mailbox::Route(Message message) {
   const Rule& rule = pairs_[message.from][message.to].rule;
-  if (Selects(rule.lost, message.payload)) return;
-  if (Selects(rule.held, message.payload)) {
+  if ((rule.lost & message.kind) != 0) return;
+  if ((rule.held & message.kind) != 0) {
     if (held_.size() == kMaxHeld) TakeHeld(kMaxHeld / 2);
     return held_.push_back(std::move(message));
   }
   Deliver(message);
+  if ((kRequests & message.kind) != 0) {
+    if (requests_.size() == kMaxRequests)
+      requests_.erase(requests_.begin() + delivered_ % kMaxRequests);
+    requests_.push_back(message);
+  }
   if (recent_.size() == kMaxRecent) recent_.pop_back();
   recent_.push_front(std::move(message));
 }
@@ -168,6 +203,13 @@ std::string Mailbox::DropHeld(size_t choice) {
 std::string Mailbox::Duplicate(size_t choice) {
   if (recent_.empty()) return "";
   const Message message = recent_[choice % recent_.size()];
+  Deliver(message);
+  return Describe(message);
+}
+
+std::string Mailbox::RepeatRequest(size_t choice) {
+  if (requests_.empty()) return "";
+  const Message message = requests_[choice % requests_.size()];
   Deliver(message);
   return Describe(message);
 }

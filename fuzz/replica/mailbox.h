@@ -41,6 +41,12 @@ class Mailbox {
   std::string DeliverHeld(size_t choice);
   std::string DropHeld(size_t choice);
   std::string Duplicate(size_t choice);
+  // As Duplicate, for a request of any age.
+  std::string RepeatRequest(size_t choice);
+  size_t requests() const { return requests_.size(); }
+
+  // Whether writes lose the fields that only save other messages.
+  bool omits_optional_fields = false;
 
   uint64_t delivered() const { return delivered_; }
   std::string DescribeRules() const;
@@ -52,6 +58,7 @@ class Mailbox {
     int to;
     const sim::Process* recipient;
     std::string payload;
+    Kinds kind;  // Exactly one.
   };
   struct Pair {
     End* end = nullptr;  // Owned by the sender's LogNode.
@@ -73,8 +80,13 @@ class Mailbox {
   std::array<const sim::Process*, kMaxReplicas> linked_ = {};
   std::deque<Message> held_;
   std::deque<Message> recent_;  // The latest delivered messages.
+  std::deque<Message> requests_;  // Delivered ones, oldest first.
   uint64_t delivered_ = 0;
 };
+
+// The set of those kinds of LogMessage.
+template <int... kinds>
+constexpr Mailbox::Kinds kKinds = ((Mailbox::Kinds{1} << kinds) | ...);
 
 }  // namespace quorate::fuzz
 

@@ -13,8 +13,8 @@
 #include "absl/strings/str_join.h"
 #include "core/log/paxos/log.pb.h"
 #include "fuzz/replica/mailbox.h"
-#include "sim/cluster/log/log_recovery.h"
-#include "sim/log_cluster.h"
+#include "fuzz/replica/stepped_log.h"
+#include "sim/cluster/log/log_laws.h"
 #include "sim/report/narrator.h"
 
 namespace quorate::fuzz {
@@ -25,7 +25,8 @@ const char kLogProperties[] =
            and reorder messages; crash, damage a sector, and fail, fill or wipe a disk.
   Checks:  the replicas agree, and report only votes that are on their disks; every
            acknowledged entry stays readable; reads are fresh; a healed majority makes
-           progress; and a healed leader serves, and needs no particular follower.
+           progress; each healed member can lead, and none is indispensable; and what
+           an answer promises holds at once, through a power loss, and for good.
   Omits:   TCP, ZooKeeper, wrong clocks, older releases, and copied or restored disks.
            Swarm.Log and Swarm.Members have those, and Swarm.Election has ZooKeeper.
 )";
@@ -37,39 +38,6 @@ using std::chrono_literals::operator""s;
 using std::chrono_literals::operator""us;
 using Kind = log::LogMessage::KindCase;
 
-struct Step {
-  uint8_t kind;
-  uint8_t who;
-  uint8_t whom;
-  uint8_t detail;
-  uint8_t wait;  // How long the cluster runs before the next step.
-};
-static_assert(sizeof(Step) == kStepBytes);
-
-struct Settings {
-  explicit Settings(const Step& first)
-      : founders(first.kind % 8 == 7   ? 1
-                 : first.kind % 8 >= 5 ? 5
-                                       : 3),
-        spares(first.kind / 8 % 3),
-        builtin_election(first.who % 3 == 2),
-        is_master(first.whom % 2 == 1),
-        tests_followers(builtin_election && first.detail % 2 == 1),
-        tests_requests(first.detail / 2 % 2 == 1),
-        has_blackout(first.detail / 4 % 4 == 3),
-        seed(first.wait) {}
-
-  int founders;
-  int spares;
-  bool builtin_election;
-  bool is_master;  // It has the options that a master gives its log.
-  // These select further checks of the healed log.
-  bool tests_followers;
-  bool tests_requests;
-  bool has_blackout;
-  uint64_t seed;  // Decides the members' ids, and what a power loss keeps.
-};
-
 sim::LogClusterOptions OptionsOf(const Settings& settings) {
   sim::LogClusterOptions options{.replicas = settings.founders,
                                  .builtin_election = settings.builtin_election,
@@ -79,6 +47,7 @@ sim::LogClusterOptions OptionsOf(const Settings& settings) {
   options.log.formation_delay = 100ms;
   options.log.membership_timeout = 3s;
   options.log.scrub_interval = 5s;
+  if (settings.tests_timers) options.log.member_gone_after = 5s;
   options.log.appends_on_full_disk = settings.is_master;
   if (settings.is_master)
     options.log.rivalry = log::LogOptions::Rivalry::kByUse;
@@ -90,9 +59,6 @@ struct NamedKinds {
   Mailbox::Kinds kinds;
 };
 
-template <Kind... kinds>
-constexpr Mailbox::Kinds kKinds = ((Mailbox::Kinds{1} << kinds) | ...);
-
 constexpr NamedKinds kSomeKinds[] = {
     {"requests for promises", kKinds<Kind::kPromise>},
     {"promises", kKinds<Kind::kPromiseReply, Kind::kSlotReply>},
@@ -103,69 +69,10 @@ constexpr NamedKinds kSomeKinds[] = {
     {"all news of chosen entries",
      kKinds<Kind::kLearned, Kind::kHeartbeat, Kind::kFetchReply>}};
 
-class SteppedLog {
- public:
-  SteppedLog(sim::World& world, const Settings& settings, Counts& counts);
-
-  void Take(const Step& step);
-  void Finish();
-
- private:
-  using Action = void (SteppedLog::*)(const Step&);
-
-  template <typename... Words>
-  void Say(const Words&... words) {
-    if (world_.observer != nullptr)
-      world_.Span("user", absl::StrCat(words...), true);
-  }
-  // A third of the choices mean a leader, and a third the previous replica,
-  // since most bugs need several faults of the same one.
-  int Pick(uint8_t choice);
-  void Wait(uint8_t choice);
-
-  void AwaitVote(int i, size_t bytes, bool is_bare);
-
-  void Append(const Step& step);
-  void AppendMany(const Step& step);
-  void AppendBarely(const Step& step);
-  void Read(const Step& step);
-  void Truncate(const Step& step);
-  void ChangeMembers(const Step& step);
-  void Elect(const Step& step);
-  void Disturb(const Step& step);
-  void Heal(const Step& step);
-  void MoveMessage(const Step& step);
-  void Crash(const Step& step);
-  void StartAll(const Step& step);
-  void DamageSector(const Step& step);
-  void BreakDisk(const Step& step);
-
-  // Gives the rule to the links from each of `from` to each of `to`, which are
-  // sets of bits.
-  void SetRules(unsigned from, unsigned to, Mailbox::Rule rule);
-  std::string NamesOf(unsigned replicas) const;
-  void HealMajority();
-  // Returns whether the log had to recover.
-  bool HealEverything();
-  void CheckRequests();
-
-  sim::World& world_;
-  const Settings settings_;
-  Counts& counts_;
-  sim::LogCluster log_;
-  Mailbox mailbox_{world_, log_};
-  // Each disk has at most one of each of these faults.
-  std::set<int> damaged_;
-  std::set<int> failed_;
-  bool was_full_ = false;
-  int picked_ = settings_.founders - 1;
-  const sim::World::DiagnosticsHandle diagnostics_ =
-      world_.AddDiagnostics([this] { return mailbox_.DescribeRules(); });
-};
-
-constexpr unsigned kEveryone = ~0U;
 // The journal keeps one copy of an entry of this size, and two of a small one.
 constexpr size_t kLargeBytes = 20000;
+
+}  // namespace
 
 SteppedLog::SteppedLog(sim::World& world, const Settings& settings,
                        Counts& counts)
@@ -178,6 +85,7 @@ SteppedLog::SteppedLog(sim::World& world, const Settings& settings,
       settings.builtin_election ? "they elect by themselves"
                                 : "they campaign when they are asked to");
   log_.agreement().disks_remember = true;
+  mailbox_.omits_optional_fields = settings.omits_optional_fields;
   const auto has_leader = [this] {
     if (log_.status(0).voting) log_.Elect(0);
     return !log_.Leaders().empty();
@@ -258,7 +166,21 @@ void SteppedLog::AppendBarely(const Step& step) {
             /*is_bare=*/true);
 }
 
+// The power fails at the instant of the acknowledgement.
+void SteppedLog::AppendAndLosePower(const Step& step) {
+  const auto succeeds = log_.NewAppendSucceeds();
+  for (const int leader : log_.Leaders()) {
+    Say("replica", leader, " appends");
+    log_.Append(leader, step.detail % 4 == 0 ? kLargeBytes : 0);
+  }
+  if (!world_.RunUntil(succeeds, 10ms)) return;
+  counts_.crashes += log_.size();
+  for (int i = 0; i < log_.size(); ++i) log_.LosePower(i);
+  StartAll(step);
+}
+
 void SteppedLog::Append(const Step& step) {
+  if (step.whom >= 240) return AppendAndLosePower(step);
   constexpr size_t kSizes[] = {0, 0, 0, 0, 0, 600, 5000, kLargeBytes};
   const size_t bytes = kSizes[step.detail % std::size(kSizes)];
   const int count = step.whom % 4 == 3 ? 3 : 1;
@@ -309,8 +231,19 @@ void SteppedLog::ChangeMembers(const Step& step) {
       (std::ranges::count(members, i) == 0 ? added : removed).push_back(i);
     Say("replica", leader, " adds {", absl::StrJoin(added, ", "),
         "} and removes {", absl::StrJoin(removed, ", "), "}");
-    log_.ChangeMembers(leader, added, removed, /*bulk=*/true);
+    log_.ChangeMembers(leader, added, removed, /*bulk=*/step.detail < 224);
+    if (step.whom / 64 == 2 && ActsOnChange(leader, removed, 2s)) return;
   }
+}
+
+bool SteppedLog::ActsOnChange(int leader, const std::vector<int>& removed,
+                              io::Duration at_most) {
+  const auto& outcome = log_.change_outcome;
+  if (!world_.RunUntil([&] { return outcome.has_value(); }, at_most) ||
+      !outcome->ok() || !log_.up(leader))
+    return false;
+  sim::ActOnChange(world_, log_, leader, removed);
+  return true;
 }
 
 // A candidate that gives up and starts again has a new ballot.
@@ -319,7 +252,9 @@ void SteppedLog::Elect(const Step& step) {
   const bool gives_up = settings_.builtin_election || step.detail % 4 >= 2;
   if (gives_up) {
     Say("replica", i, " gives up any term or election");
-    log_.TransferLeadership(i);
+    log_.TransferLeadership(
+        i, step.whom < 192 ? std::nullopt
+                           : std::optional(step.whom % log_.size()));
   }
   if (settings_.builtin_election || step.detail % 16 == 15) return;
   Say("replica", i, " campaigns");
@@ -388,8 +323,10 @@ void SteppedLog::MoveMessage(const Step& step) {
   const int how = step.detail % 4;
   const std::string message =
       how <= 1   ? mailbox_.DeliverHeld(step.who)
-      : how == 2 ? mailbox_.Duplicate(step.who % 8 * (1 + step.whom % 4))
-                 : mailbox_.DropHeld(step.who);
+      : how == 3 ? mailbox_.DropHeld(step.who)
+      : step.whom >= 192
+          ? mailbox_.RepeatRequest(step.who)
+          : mailbox_.Duplicate(step.who % 8 * (1 + step.whom % 4));
   if (message.empty()) return;
   Say("a ", message,
       how <= 1   ? " has arrived"
@@ -497,100 +434,6 @@ void SteppedLog::BreakDisk(const Step& step) {
     log_.Start(i);
   }
 }
-
-// The other replicas reach nobody.
-void SteppedLog::HealMajority() {
-  SetRules(kEveryone, kEveryone, {.held = Mailbox::kAllKinds});
-  for (int i = 0; i < log_.size(); ++i) {
-    log_.host(i).files().EndFaults();
-    log_.process(i).DieAtDiskCall(0, false);
-  }
-  // A replica looks for space every 5 s.
-  world_.RunFor(was_full_ ? 6s : 100ms);
-  const std::vector<int> majority =
-      sim::DrawMajority(log_, *world_.NewRandom("majority"));
-  if (majority.empty()) return;
-  unsigned healed = 0;
-  for (const int i : majority) {
-    healed |= 1U << i;
-    if (!log_.up(i)) log_.Start(i);
-  }
-  Say("only ", NamesOf(healed), " are healed");
-  SetRules(healed, healed, {});
-  sim::AwaitProgress(world_, log_, majority);
-}
-
-bool SteppedLog::HealEverything() {
-  Say("everything is healed");
-  SetRules(kEveryone, kEveryone, {});
-  log_.HealAll();
-  world_.RunFor(1s);
-  const sim::Recovery recovery = sim::AwaitRecovery(world_, log_);
-  for (int i = 0; i < log_.size(); ++i) {
-    if (log_.Quarantined(i))
-      world_.Fail(absl::StrCat(
-          "replica", i,
-          " has forgotten what it reported: ", log_.status(i).explanation));
-    if (!log_.up(i))
-      world_.FailStuck(absl::StrCat("replica", i, " cannot start"));
-  }
-  return recovery == sim::Recovery::kMust && !world_.failure();
-}
-
-// A leader that stays answers a read, truncates, and removes a follower.
-void SteppedLog::CheckRequests() {
-  world_.RunFor(4s);  // An earlier change ends.
-  const int leader = sim::AskForLeader(log_);
-  if (leader < 0) return;
-  const log::LogStatus before = log_.status(leader);
-  const auto require = [&](const char* what, const auto& is_done) {
-    if (!world_.RunUntil(is_done, 5s) &&
-        log_.status(leader).epoch == before.epoch &&
-        log_.Leaders() == std::vector{leader})
-      world_.FailStuck(absl::StrCat("a healed leader does not ", what));
-  };
-  Say("replica", leader, " reads and truncates");
-  const uint64_t reads = log_.reads_answered();
-  log_.Read(leader);
-  require("answer a read", [&] { return log_.reads_answered() > reads; });
-  log_.Truncate(leader, before.learned_upto);
-  world_.RunFor(10ms);
-  require("truncate",
-          [&] { return log_.status(leader).base >= before.learned_upto; });
-  std::vector<int> followers = log_.Members(leader);
-  const bool is_whole = followers.size() == before.members.size();
-  std::erase(followers, leader);
-  if (!is_whole || followers.empty() || !damaged_.empty() ||
-      log_.status(leader).metrics.at("log/members_changing") != 0)
-    return;
-  Say("replica", leader, " removes replica", followers.back());
-  log_.ChangeMembers(leader, {}, {followers.back()});
-  require("change the members",
-          [&] { return log_.change_outcome && log_.change_outcome->ok(); });
-}
-
-void SteppedLog::Finish() {
-  HealMajority();
-  if (world_.failure() || !HealEverything()) return;
-  if (settings_.has_blackout) {
-    for (int i = 0; i < log_.size(); ++i) log_.LosePower(i);
-    if (!HealEverything()) return;
-  }
-  if (settings_.tests_requests) CheckRequests();
-  if (!settings_.tests_followers || world_.failure()) return;
-  sim::CheckEachFollowerIsSpare(world_, log_, [this](int i, bool is_absent) {
-    const bool is_deaf = i % 2 == 0;
-    Say("replica", i,
-        !is_absent ? " is back"
-        : is_deaf  ? " receives nothing"
-                   : " is cut off");
-    const Mailbox::Rule rule = {.lost = is_absent ? Mailbox::kAllKinds : 0};
-    SetRules(kEveryone, 1U << i, rule);
-    if (!is_deaf) SetRules(1U << i, kEveryone, rule);
-  });
-}
-
-}  // namespace
 
 std::optional<std::string> RunSteps(absl::string_view input, Counts& counts,
                                     bool narrates) {

@@ -6,9 +6,26 @@ import re
 import subprocess
 import tempfile
 
+from scenarios.mutate.mutant import Error
+from scenarios.mutate.reach import Reach
 from scenarios.mutate.trial import Fate, Verdict
 
 _CORPUS = "fuzz/corpus/log"
+
+
+def corpus_reach(program: pathlib.Path) -> Reach:
+    """Runs each input of the corpus once."""
+    with tempfile.TemporaryDirectory() as work:
+        run = subprocess.run(
+            [program, "-runs=0", f"-artifact_prefix={work}/", _CORPUS],
+            capture_output=True, encoding="utf-8", errors="replace",
+            check=False)
+    if run.returncode:
+        raise Error("an input of the corpus fails; run ./dev fuzz log")
+    uses = re.findall(r"(\d+):(\d+):([01]) ", run.stdout)
+    return Reach([int(number) for number, count, _ in uses if count != "0"],
+                 [int(number) for number, _, agreed in uses if agreed == "1"],
+                 f"{len(os.listdir(_CORPUS))} inputs of {_CORPUS}")
 
 
 def fuzz_mutant(program: pathlib.Path, mutant: int, seed: int,

@@ -16,7 +16,7 @@ import time
 from scenarios.mutate import reach, report
 from scenarios.mutate.added_lines import added_lines, commit_hash, is_on
 from scenarios.mutate.draw import draw, draw_uniformly, number_all, relocate
-from scenarios.mutate.fuzz_trial import fuzz_mutant
+from scenarios.mutate.fuzz_trial import corpus_reach, fuzz_mutant
 from scenarios.mutate.mutant import Error, Mutant
 from scenarios.mutate.options import parse_options
 from scenarios.mutate.saved_draw import SavedDraw, read_draw, write_json
@@ -69,6 +69,17 @@ def _write_added(tree: TreeCopy, since: str, directories: list[str],
     return switches
 
 
+def _write_all(tree: TreeCopy, directories: list[str],
+               jobs: int) -> list[Mutant]:
+    """Writes a switch for every site in the directories, and returns them."""
+    sources = Sources(tree, directories, jobs)
+    files = {name: sources.under(name) for name in directories}
+    switches = number_all(files, sources.parse(
+        [path for each in files.values() for path in each]))
+    sources.write_mutants(switches)
+    return switches
+
+
 def _write_new_draw(tree: TreeCopy,
                     options: argparse.Namespace) -> list[Mutant]:
     """Writes a new draw into the tree, and returns it."""
@@ -80,6 +91,8 @@ def _write_new_draw(tree: TreeCopy,
             mutants = draw_uniformly(mutants, options.mutants, options.seed)
             _save(mutants, [], options)
         return mutants
+    if options.reach:
+        return _write_all(tree, options.directories, options.jobs)
     sources = Sources(tree, options.directories, options.jobs)
     _say(f"Drawing {options.mutants} mutants with --seed={options.seed}")
     mutants = draw({name: sources.under(name) for name in options.directories},
@@ -223,6 +236,10 @@ def main(arguments: list[str]) -> int:
         except BlockingIOError:
             raise Error("it is already running in this checkout; wait for it "
                         "to end") from None
+        if options.reach and options.fuzz:
+            switches = _build(options)
+            print(reach.describe(switches, corpus_reach(_FUZZER), []))
+            return 0
         if options.reach:
             _report_reach(options)
             return 0

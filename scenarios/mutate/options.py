@@ -9,6 +9,7 @@ import time
 from scenarios.mutate.draw import MAX_MUTANTS
 
 _DIRECTORIES = ["core"]
+_FUZZED = ["core/log/node", "core/log/paxos", "core/log/storage"]
 _DESCRIPTION = """\
 Draws small bugs (mutants) from the source, builds them into a copy of the tree,
 and reports which of them the swarms catch. Survivors of a new draw do not
@@ -28,7 +29,7 @@ def _parser() -> argparse.ArgumentParser:
     add = parser.add_argument
     add("directories", nargs="*", metavar="DIRECTORY",
         help="directories or .cc files, which get equal shares of the draw "
-        f"(default: {' '.join(_DIRECTORIES)})")
+        f"(default: {' '.join(_DIRECTORIES)}; with --fuzz, the log)")
     add("--mutants", type=_positive, metavar="N",
         help="the size of the draw (default: 150)")
     add("--seed", type=_positive, metavar="N",
@@ -57,7 +58,8 @@ def _parser() -> argparse.ArgumentParser:
     again("--reach", action="store_true",
           help="draws no mutants, and lists the conditions added --since that "
           "were not both true and false in the drawn runs of Swarm.Stack, "
-          "except those in scenarios/mutate/unreached.txt")
+          "except those in scenarios/mutate/unreached.txt; with --fuzz, lists "
+          "those that the log's corpus misses")
     return parser
 
 
@@ -69,17 +71,17 @@ def parse_options(arguments: list[str]) -> argparse.Namespace:
                           options.mutants or options.since):
         parser.error("--only and --survivors repeat a draw: give its --seed, "
                      "and no directories, --mutants or --since")
-    if options.reach and (not options.since or options.mutants):
-        parser.error("--reach needs --since, and takes no --mutants")
-    if options.reach and options.fuzz:
-        parser.error("--reach measures the swarms, and takes no --fuzz")
-    if options.runs and not options.reach:
-        parser.error("--runs needs --reach")
+    if options.reach and (options.mutants or
+                          not (options.since or options.fuzz)):
+        parser.error("--reach needs --since or --fuzz, and takes no --mutants")
+    if options.runs and (options.fuzz or not options.reach):
+        parser.error("--runs needs --reach, and takes no --fuzz")
     options.runs = options.runs or 300
     options.seed = options.seed or (1 if options.reach else int(time.time()))
     options.mutants = options.mutants or 150
     options.directories = [os.path.normpath(each)
-                           for each in options.directories or _DIRECTORIES]
+                           for each in options.directories or (
+                               _FUZZED if options.fuzz else _DIRECTORIES)]
     if options.mutants > MAX_MUTANTS or options.seed >= 10**12:
         parser.error(f"--mutants may be at most {MAX_MUTANTS}, and --seed may "
                      "have at most 12 digits")

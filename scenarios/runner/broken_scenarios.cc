@@ -72,6 +72,19 @@ SCENARIO(Broken, Violates) {
   world.Fail("two\tleaders\nin one epoch");
 }
 
+SCENARIO(Broken, Leads) {
+  bool leads = false;
+  sim::OpenSpan span(world, "node1");
+  world.After(1s, "election", [&] {
+    world.Took(sim::Fault::kKill, "node2");
+    world.NotePacket("node1", "receives data from", "votes", "node3");
+    span.Begin("leads");
+    leads = true;
+  });
+  [&] { EXPECT_THROUGHOUT(!leads, 10s); }();
+  span.Begin("leads too late");
+}
+
 // Only seeds from 3 on.
 SCENARIO(Broken, Expects) {
   Live(world);

@@ -84,6 +84,23 @@ void OnInterrupt(int) {
   std::signal(SIGINT, SIG_DFL);
 }
 
+// `hash` is the trace's hash, and the number of events.
+std::string HashLine(const std::string& scenario, uint64_t seed,
+                     const std::string& extra_fault,
+                     std::pair<uint64_t, uint64_t> hash) {
+  return absl::StrFormat("%s\t%d%s%s\t%016x\t%d\n", scenario, seed,
+                         extra_fault.empty() ? "" : "/", extra_fault,
+                         hash.first, hash.second);
+}
+
+bool Write(const std::string& path, const std::string& text) {
+  std::ofstream out(path);
+  out << text;
+  out.close();
+  if (!out) std::perror(path.c_str());
+  return !out.fail();
+}
+
 class Runner {
  public:
   // `hunt` is null without --hunt.
@@ -167,13 +184,29 @@ class Runner {
     }
     if (result.ending != Ending::kPassed) {
       progress_.Clear();
-      std::fprintf(stderr, "%s\n", result.report.c_str());
-      if (!to_shrink_ && All()[result.job.scenario].draw) to_shrink_ = result;
+      PrintFailure(result);
       if (!options_.keep_going) agenda_.Drop(result.job.scenario);
     } else {
       agenda_.Passed(result);
     }
     PrintFinished();
+  }
+
+  uint32_t ShrinkSeconds() const {
+    return options_.shrink_seconds.value_or(options_.seed ? 0 : kShrinkSeconds);
+  }
+
+  // The failure that will be shrunk gets its whole report only then.
+  void PrintFailure(const Result& result) {
+    const Scenario& scenario = All()[result.job.scenario];
+    if (to_shrink_ || !scenario.draw || ShrinkSeconds() == 0) {
+      absl::FPrintF(stderr, "%s\n", result.report);
+      return;
+    }
+    to_shrink_ = result;
+    absl::FPrintF(stderr, "%s failed with seed %d, and will be shrunk: %s\n",
+                  scenario.name, result.job.seed,
+                  result.cause.substr(0, result.cause.find('\n')));
   }
 
   // Prints a line for each finished scenario, in order.
@@ -190,9 +223,8 @@ class Runner {
   }
 
   void ShrinkFirstFailure() {
-    const uint32_t seconds =
-        options_.shrink_seconds.value_or(options_.seed ? 0 : kShrinkSeconds);
-    if (!to_shrink_ || seconds == 0) return;
+    if (!to_shrink_) return;
+    const uint32_t seconds = ShrinkSeconds();
     std::fprintf(stderr, "Shrinking the failure for at most %u s\n", seconds);
     std::fprintf(
         stderr, "%s\n",
@@ -219,17 +251,12 @@ class Runner {
   }
 
   bool WriteHashes() const {
-    std::ofstream out(*options_.hashes);
+    std::string lines;
     for (const auto& [run, hash] : hashes_) {
       const auto& [scenario, seed, fault] = run;
-      out << All()[scenario].name << "\t" << seed << (fault.empty() ? "" : "/")
-          << fault << "\t"
-          << absl::StrCat(absl::Hex(hash.first, absl::kZeroPad16)) << "\t"
-          << hash.second << "\n";
+      lines += HashLine(All()[scenario].name, seed, fault, hash);
     }
-    out.close();
-    if (!out) std::perror(options_.hashes->c_str());
-    return !out.fail();
+    return Write(*options_.hashes, lines);
   }
 
   void PrintResult() const {
@@ -294,7 +321,9 @@ bool CanWrite(const std::string& path) {
   return false;
 }
 
-int RunKeptSeeds(const std::string& path) {
+int RunKeptSeeds(const Options& options) {
+  const std::string& path = options.seeds_file;
+  if (options.hashes && !CanWrite(*options.hashes)) return kExitUsage;
   const auto text = Read(path);
   if (!text) return kExitUsage;
   const auto kept = ParseKeptSeeds(*text);
@@ -305,8 +334,12 @@ int RunKeptSeeds(const std::string& path) {
   }
   int failed = 0;
   Ending worst = Ending::kPassed;
+  std::string hashes;
   for (const KeptSeed& one : *kept) {
     const Outcome outcome = RunKeptSeed(one);
+    hashes += HashLine(one.scenario, one.seed,
+                       one.extra_fault ? ToString(*one.extra_fault) : "",
+                       {outcome.trace_hash, outcome.events});
     if (!outcome.failure) continue;
     ++failed;
     worst = std::max(worst, EndingOf(outcome));
@@ -315,7 +348,8 @@ int RunKeptSeeds(const std::string& path) {
   }
   std::printf("%d passed, %d failed\n", static_cast<int>(kept->size()) - failed,
               failed);
-  return ExitCodeOf(worst);
+  const bool written = !options.hashes || Write(*options.hashes, hashes);
+  return written || failed > 0 ? ExitCodeOf(worst) : kExitUsage;
 }
 
 // Returns the time in milliseconds, so that each invocation gets new seeds.
@@ -440,7 +474,7 @@ int Main(const Options& options) {
         options,
         std::chrono::seconds(options.shrink_seconds.value_or(kShrinkSeconds)));
   }
-  if (!options.seeds_file.empty()) return RunKeptSeeds(options.seeds_file);
+  if (!options.seeds_file.empty()) return RunKeptSeeds(options);
   const std::vector<size_t> scenarios = ScenariosOf(options);
   if (scenarios.empty()) {
     std::fprintf(stderr,

@@ -118,6 +118,20 @@ class RunnerTest(unittest.TestCase):
                         code, text, "failed with seed",
                         "./dev sim --scenario=Broken.%s --seed=" % story)
 
+    def test_a_report_has_the_faults_and_leaders_but_no_packets(self):
+        result = run("--scenario=Broken.Leads", "--seeds=2", "--jobs=1")
+        self.assert_failure(
+            result, 4, "does not hold throughout 10s: !leads",
+            "1.000 s  node1 leads", "all faults: kill 1")
+        self.assertNotIn("receives data", result.stderr)
+        self.assertNotIn("too late", result.stderr)
+
+    def test_a_shrunk_failure_is_reported_once(self):
+        result = run("--scenario=Hunted.Swarm", "--seeds=1",
+                     "--shrink_seconds=30")
+        self.assert_failure(result, 1, "--set=kill=1,pause=0")
+        self.assertEqual(result.stderr.count("Replay it with:"), 1)
+
     def test_a_check_tells_the_last_events(self):
         self.assert_failure(run("--scenario=Broken.Checks", "--seed=7"), 5,
                             "The last events:", "node1          beats",
@@ -168,7 +182,10 @@ class RunnerTest(unittest.TestCase):
                             "Broken.Waits 2  # never comes\n"
                             "Broken.Expects 3  # three is too much\n",
                             encoding="utf-8")
-            result = run("--seeds_file=%s" % kept)
+            hashes = pathlib.Path(folder) / "hashes"
+            result = run("--seeds_file=%s" % kept, "--hashes=%s" % hashes)
+            self.assertRegex(hashes.read_text(encoding="utf-8"),
+                             r"^Broken.Passes\t1\t\w{16}\t3\n.*\n.*\n$")
         self.assert_failure(result, 3, "not within 10s",
                             "It was kept because: three is too much")
         self.assertEqual(result.stdout, "1 passed, 2 failed\n")

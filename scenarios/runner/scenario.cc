@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "sim/report/observer_list.h"
+#include "sim/report/summary.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -51,9 +53,14 @@ void SetReplayProgram(const std::string& program) { ReplayProgram() = program; }
 std::string Report(const std::string& scenario, uint64_t seed,
                    const std::string& cause,
                    const std::vector<std::string>& last_events,
-                   const std::string& replay_flags) {
+                   const std::string& replay_flags,
+                   const std::vector<std::string>& summary) {
   std::string report =
       absl::StrCat(scenario, " failed with seed ", seed, ":\n  ", cause, "\n");
+  if (!summary.empty()) {
+    absl::StrAppend(&report, "The steps, faults and leaders before it:\n  ",
+                    absl::StrJoin(summary, "\n  "), "\n");
+  }
   if (!last_events.empty()) {
     absl::StrAppend(&report, "The last events:\n  ",
                     absl::StrJoin(last_events, "\n  "), "\n");
@@ -77,7 +84,11 @@ std::string Setting(const sim::Plan& plan, const sim::Plan& drawn) {
 Outcome Run(const Scenario& scenario, uint64_t seed,
             const RunOptions& options) {
   sim::World world(seed);
-  world.observer = options.observer;
+  sim::Summary summary(world);
+  sim::ObserverList observers;
+  observers.Add(&summary);
+  if (options.observer != nullptr) observers.Add(options.observer);
+  world.observer = &observers;
   if (options.prepare) options.prepare(world);
   sim::Plan drawn;
   if (scenario.draw) drawn = scenario.draw(seed);
@@ -89,6 +100,7 @@ Outcome Run(const Scenario& scenario, uint64_t seed,
     scenario.script(world);
   }
   running_world = nullptr;
+  world.observer = nullptr;
   Outcome outcome;
   outcome.trace_hash = world.trace_hash();
   outcome.events = world.events();
@@ -102,8 +114,8 @@ Outcome Run(const Scenario& scenario, uint64_t seed,
     const std::string flags =
         absl::StrCat(Setting(plan, drawn),
                      options.replay_flags ? options.replay_flags() : "");
-    outcome.failure =
-        Report(scenario.name, seed, outcome.cause, world.LastNotes(), flags);
+    outcome.failure = Report(scenario.name, seed, outcome.cause,
+                             world.LastNotes(), flags, summary.Lines());
   }
   return outcome;
 }

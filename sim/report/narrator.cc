@@ -80,8 +80,8 @@ void Narrator::TellCut() {
 }
 
 void Narrator::Tell(io::Instant when, const std::string& text) {
-  if (++lines_ == kMaxLines) print_("... --html=FILE shows the rest");
-  if (lines_ >= kMaxLines) return;
+  if (++lines_ == max_lines_) print_("... --html=FILE shows the rest");
+  if (lines_ >= max_lines_) return;
   print_(absl::StrFormat(
       "%9.3f s  %s",
       std::chrono::duration<double>(when.time_since_epoch()).count(), text));

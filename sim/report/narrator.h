@@ -15,23 +15,25 @@ namespace quorate::sim {
 
 class Narrator final : public WorldObserver {
  public:
-  // Later lines are left out.
   static constexpr int kMaxLines = 400;
 
-  // `print` gets each line, without its line break.
-  explicit Narrator(std::function<void(const std::string&)> print)
-      : print_(std::move(print)) {}
+  // `print` gets each line, without its line break, up to `max_lines`.
+  explicit Narrator(std::function<void(const std::string&)> print,
+                    int max_lines = kMaxLines)
+      : print_(std::move(print)), max_lines_(max_lines) {}
   ~Narrator() override { TellCut(); }
 
   void OnNote(const Note& note) override;
   void OnSpan(io::Instant when, absl::string_view subject,
               absl::string_view name, bool begins) override;
+  // Prints the line about cut or healed links that may still be growing.
+  void TellCut();
 
  private:
   void Tell(io::Instant when, const std::string& text);
-  void TellCut();
 
   const std::function<void(const std::string&)> print_;
+  const int max_lines_;
   int lines_ = 0;
   // The links that were cut or healed at one instant make one line.
   std::set<std::pair<std::string, std::string>> links_;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "sim/cluster/log/log_laws.h"
 #include "sim/cluster/log/log_recovery.h"
 #include "sim/log_cluster.h"
 #include "sim/swarms/fault_injector.h"
@@ -448,6 +449,7 @@ void LogSwarm::HealAll() {
     if (!DisksLie() || (!MayLie(i) && !cloned_to)) sound.push_back(i);
   }
   AwaitService(sound);
+  if (!DisksLie()) CheckDecisionsHaveLasted(world_, log_);
   KeepLeader();
 }
 
@@ -482,6 +484,8 @@ void LogSwarm::KeepLeader() {
   CheckEachFollowerIsSpare(world_, log_, [this](int i, bool is_absent) {
     is_absent ? log_.Retire(i) : log_.Start(i);
   });
+  CheckEachMemberCanLead(world_, log_, 2s + Elections());
+  CheckRepeatedFailover(world_, log_, 7s + Elections());
 }
 
 // The others are cut off before anything heals, so that they cannot help with a
@@ -654,11 +658,11 @@ void LogSwarm::AwaitService(const std::vector<int>& core) {
 }
 
 void LogSwarm::AwaitAppend(const std::vector<int>& core, io::Duration at_most) {
-  const uint64_t before = log_.acknowledged();
+  const auto succeeds = log_.NewAppendSucceeds();
   io::Instant next = world_.now();
   Await(
       [&] {
-        if (log_.acknowledged() > before) return true;
+        if (succeeds()) return true;
         if (world_.now() < next) return false;
         next = world_.now() + 50ms;
         if (!CoreLeads(core)) return false;

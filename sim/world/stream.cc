@@ -399,7 +399,8 @@ void Stream::Arrive(int to, InFlight& packet, bool first) {
     world.observer->OnPacket(sender, end.process->name(), packet.sent,
                              world.now(), packet.bytes.size());
   }
-  world.Note(end.process->name(), NameOf(packet.packet), packet.bytes, sender);
+  world.NotePacket(end.process->name(), NameOf(packet.packet), packet.bytes,
+                   sender);
   if (packet.packet == Packet::kReset) {
     return Break(to, absl::UnavailableError("connection reset by peer"));
   }

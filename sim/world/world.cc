@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "sim/world/event_queue.h"
 
 namespace quorate::sim {
@@ -131,16 +132,21 @@ void World::Fold(uint64_t value) {
   hash_ ^= hash_ >> 29;
 }
 
-void World::Record(absl::string_view subject, const char* what,
-                   absl::string_view peer, uint64_t number) {
-  // After a failure, only teardown follows.
-  if (failure_ || scenario_over_) return;
+void World::Trace(absl::string_view subject, const char* what,
+                  absl::string_view peer, uint64_t number) {
   Fold(StableHash(subject));
   Fold(HashOf(what));
   Fold(number);
   if (observer != nullptr) {
     observer->OnNote({now_, subject, what, peer, number});
   }
+}
+
+void World::Record(absl::string_view subject, const char* what,
+                   absl::string_view peer, uint64_t number) {
+  // After a failure, only teardown follows.
+  if (failure_ || scenario_over_) return;
+  Trace(subject, what, peer, number);
   NoteRecord& note = notes_[next_note_++ % kNotes];
   note.when = now_;
   note.who.assign(subject.data(), subject.size());
@@ -164,6 +170,13 @@ void World::Note(absl::string_view subject, const char* what,
   if (failure_ || scenario_over_) return;
   Fold(StableHash(bytes));
   Record(subject, what, peer, bytes.size());
+}
+
+void World::NotePacket(absl::string_view subject, const char* what,
+                       absl::string_view bytes, absl::string_view peer) {
+  if (failure_ || scenario_over_) return;
+  Fold(StableHash(bytes));
+  Trace(subject, what, peer, bytes.size());
 }
 
 void World::Took(Fault fault, absl::string_view subject) {
@@ -197,7 +210,9 @@ void OpenSpan::End() {
 }
 
 void World::Fail(std::string cause) {
-  if (!failure_) failure_ = std::move(cause);
+  if (failure_) return;
+  absl::StrReplaceAll(named_ids_, &cause);
+  failure_ = std::move(cause);
 }
 
 void World::FailExpectation(std::string cause) {
@@ -250,7 +265,7 @@ void World::ReportMiss() {
   }
   if (failure_) return;
   failure_kind_ = miss.kind;
-  failure_ = miss.cause;
+  Fail(miss.cause);
 }
 
 std::vector<std::string> World::LastNotes() const {

@@ -136,9 +136,13 @@ class World {
   // Notes something that happened, with a number or some bytes that must be
   // the same in every run of the seed.
   void Note(absl::string_view subject, const char* what, uint64_t number);
-  // `peer` is the other side, if there is one: "receives data from", "agent1".
+  // `peer` is the other side, if there is one: "is cut off from", "agent1".
   void Note(absl::string_view subject, const char* what,
             absl::string_view bytes, absl::string_view peer = "");
+  // As Note, for a packet. LastNotes omits packets, which would displace all
+  // other notes.
+  void NotePacket(absl::string_view subject, const char* what,
+                  absl::string_view bytes, absl::string_view peer);
 
   // Records that `fault` has taken effect on the host or process `subject`.
   void Took(Fault fault, absl::string_view subject);
@@ -164,6 +168,11 @@ class World {
   void FailExpectation(std::string cause);
   // Fails the run because it makes no progress.
   void FailStuck(std::string cause);
+  // Wherever the cause of a failure has `id`, `name` will stand before it, as
+  // in "replica3:57bfc649". Programs know each other only by such ids.
+  void NameId(const std::string& id, const std::string& name) {
+    named_ids_[id] = name + ":" + id;
+  }
   // Counts a failure that a checker accepts because of a fault. The runner
   // prints the counts by `reason`, so it must not contain names or numbers.
   void Tolerate(absl::string_view reason);
@@ -211,7 +220,7 @@ class World {
     FailureKind kind;
     std::string cause;
   };
-  static constexpr size_t kNotes = 50;
+  static constexpr size_t kNotes = 20;
 
   // False when no event is due by then, or the run has failed.
   bool RunNext(io::Instant until);
@@ -219,6 +228,8 @@ class World {
   void ReportMiss();
   void Fold(uint64_t value);
   uint64_t HashOf(const char* kind);
+  void Trace(absl::string_view subject, const char* what,
+             absl::string_view peer, uint64_t number);
   void Record(absl::string_view subject, const char* what,
               absl::string_view peer, uint64_t number);
 
@@ -241,6 +252,7 @@ class World {
   uint64_t safety_checks_ = 0;
   std::map<std::string, uint64_t> tolerated_;
   bool disappointed_ = false;  // on_disappointment was called.
+  std::map<std::string, std::string> named_ids_;
   std::optional<std::string> failure_;
   FailureKind failure_kind_ = FailureKind::kViolation;
   FaultCounts faults_;

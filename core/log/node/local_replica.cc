@@ -209,10 +209,14 @@ void LocalReplica::OnDurable(const DurableWrite& write) {
     if (write.promised) {
       observer->OnPromised(write.promised->round, write.promised->member);
     }
-    for (const auto& [position, slot] : write.accepted) {
-      observer->OnVoted(position, slot.ballot.round, slot.ballot.member,
-                        slot.hash);
-    }
+    const auto report = [observer](const auto& votes) {
+      for (const auto& [position, slot] : votes) {
+        observer->OnVoted(position, slot.ballot.round, slot.ballot.member,
+                          slot.hash);
+      }
+    };
+    report(write.superseded);
+    report(write.accepted);
   }
   listener_->OnWriteDurable(write.number);
 }

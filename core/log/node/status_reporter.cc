@@ -167,8 +167,16 @@ bool StatusReporter::Recovered() const {
 }
 
 std::string StatusReporter::ExplainElecting() const {
+  // A member that has answered may be gone by now.
   if (std::string blocked = proposer_.machine().Blocked(); !blocked.empty()) {
-    return blocked;
+    if (ReachesMajority()) return blocked;
+    std::vector<std::string> unlinked;
+    for (const MemberId& id : applier_.members()) {
+      if (std::ranges::count(LinkedMembers(), id) == 0)
+        unlinked.push_back(ShortId(id));
+    }
+    return absl::StrCat(blocked, "; a majority is missing too, without ",
+                        absl::StrJoin(unlinked, ", "));
   }
   std::vector<std::string> awaited;
   for (const MemberId& member : proposer_.machine().Awaited()) {

@@ -114,7 +114,9 @@ void Acceptor::Vote(uint64_t position, const Slot& slot) {
   auto [vote, is_new] = pending().accepted.emplace(position, slot);
   if (!is_new) {
     pending_bytes_ -= vote->second.entry->ByteSizeLong();
-    vote->second = slot;
+    vote->second.entry = nullptr;
+    pending_.superseded.emplace_back(position,
+                                     std::exchange(vote->second, slot));
   }
   pending_bytes_ += slot.entry->ByteSizeLong();
   voted_end_ = std::max(voted_end_, position + 1);

@@ -626,6 +626,25 @@ std::string Membership::ExplainDelayedGrowth(io::Instant now) const {
                       absl::StrJoin(silent, " and "));
 }
 
+// Says why a silent member is not replaced, if a learner waits beside it.
+std::string Membership::ExplainIdleLearners(io::Instant now) const {
+  const auto answers = std::bind_front(&Membership::Recent, this, now);
+  if (!options_.automatic || options_.declared_quorum == 0 ||
+      std::ranges::all_of(MembersOf(config_), answers))
+    return "";
+  std::vector<std::string> reasons;
+  for (const auto& [id, peer] : peers_) {
+    if (IsMember(config_, id) || !answers(id)) continue;
+    std::string why = WhyNotFit(now, id);
+    if (Contains(config_.removed(), id))
+      why = absl::StrCat("replica ", ShortId(id), " was removed by request");
+    if (!why.empty()) reasons.push_back(std::move(why));
+  }
+  if (reasons.empty()) return "";
+  return "no learner can replace the silent member: " +
+         absl::StrJoin(reasons, "; ");
+}
+
 std::string Membership::Explain(io::Instant now) const {
   if (pending_) {
     std::string missing;
@@ -635,7 +654,7 @@ std::string Membership::Explain(io::Instant now) const {
                         missing.empty() ? "" : ": ", missing);
   }
   if (planned_) return ExplainPlan(now);
-  if (!QuorumMismatch(now)) return "";
+  if (!QuorumMismatch(now)) return ExplainIdleLearners(now);
   std::vector<std::string> declared = {
       absl::StrCat(ShortId(me_), " --quorum=", options_.declared_quorum)};
   for (const auto& [id, peer] : peers_) {

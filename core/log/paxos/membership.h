@@ -187,6 +187,7 @@ class Membership {
   Contact ContactWith(const MemberId& id) const;
   std::string ExplainPlan(io::Instant now) const;
   std::string ExplainDelayedGrowth(io::Instant now) const;
+  std::string ExplainIdleLearners(io::Instant now) const;
   // Returns the --quorum of all responsive replicas, if they agree.
   std::optional<int> Declared(io::Instant now) const;
 

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "core/log/paxos/log.pb.h"
@@ -134,6 +135,9 @@ struct DurableWrite {
   std::optional<Ballot> promised;
   std::map<uint64_t, Slot> accepted;
   std::map<MemberId, Seen> seen;
+  // Earlier votes at the positions of `accepted`, without their entries. They
+  // are not written, but count once the later votes are durable.
+  std::vector<std::pair<uint64_t, Slot>> superseded;
 
   bool empty() const {
     return !promised.has_value() && accepted.empty() && seen.empty();

@@ -17,6 +17,24 @@ LogAgreement::BallotKey KeyOfBallot(const log::BallotProto& ballot) {
   return {ballot.round(), ballot.member()};
 }
 
+const char* DescribeSlot(log::SlotProto::State state) {
+  switch (state) {
+    case log::SlotProto::NONE:
+      return "no vote";
+    case log::SlotProto::ACCEPTED:
+      return "a vote";
+    case log::SlotProto::LEARNED:
+      return "a decision";
+    case log::SlotProto::FAULTY:
+      return "a damaged vote";
+    case log::SlotProto::UNKNOWN:
+      return "that it may have lost a vote";
+    case log::SlotProto::TRUNCATED:
+      return "a truncation";
+  }
+  return "";
+}
+
 }  // namespace
 
 class LogAgreement::Observer final : public log::LogObserver {
@@ -69,8 +87,14 @@ class LogAgreement::Observer final : public log::LogObserver {
     const BallotKey ballot{round, member};
     // It is called for each recipient.
     const auto& known = checker_.positions_[position].proposals;
-    if (!known.contains(ballot) || known.at(ballot).hash != hash)
-      history_.Add({Action::kPropose, &disk_, position, ballot, hash});
+    if (!known.contains(ballot) || known.at(ballot).hash != hash) {
+      history_.Add({.action = Action::kPropose,
+                    .disk = &disk_,
+                    .position = position,
+                    .ballot = ballot,
+                    .hash = hash,
+                    .members = &*memberships_.insert(members).first});
+    }
     checker_.Proposed(position, ballot, hash, members);
   }
 
@@ -96,6 +120,14 @@ class LogAgreement::Observer final : public log::LogObserver {
   }
 
   void OnSent(const log::LogMessage& message) override {
+    if (const auto& reply = message.promise_reply(); reply.has_slot()) {
+      Reported(reply.ballot(), reply.from_position(), reply.slot());
+      history_.Add({Action::kReportEnd, &disk_,
+                    std::max(reply.end(), reply.lost_votes_below()),
+                    KeyOfBallot(reply.ballot())});
+    }
+    if (const auto& reply = message.slot_reply(); reply.has_slot())
+      Reported(reply.ballot(), reply.position(), reply.slot());
     checker_.Sent(message);
   }
 
@@ -119,6 +151,18 @@ class LogAgreement::Observer final : public log::LogObserver {
  private:
   using Action = LogHistory::Action;
 
+  void Reported(const log::BallotProto& ballot, uint64_t position,
+                const log::SlotProto& slot) {
+    history_.Add(
+        {.action = Action::kReport,
+         .disk = &disk_,
+         .position = position,
+         .ballot = KeyOfBallot(ballot),
+         .hash = slot.has_entry() ? log::EntryHash(slot.entry()) : slot.hash(),
+         .state = DescribeSlot(slot.state()),
+         .voted = KeyOfBallot(slot.ballot())});
+  }
+
   void Live(const char* deed) {
     if (checker_.dead_.count(member_) == 0) return;
     checker_.world_.Fail(
@@ -136,6 +180,7 @@ class LogAgreement::Observer final : public log::LogObserver {
   std::set<std::pair<uint64_t, std::string>> votes_;
   std::set<uint64_t> learned_;
   BallotKey leader_;
+  std::set<std::vector<std::string>> memberships_;  // For the history.
 };
 
 LogAgreement::LogAgreement(World& world) : world_(world) {}

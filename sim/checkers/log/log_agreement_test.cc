@@ -59,7 +59,15 @@ TEST(LogAgreementTest, AViolationShowsTheHistoryOfItsPosition) {
     first.OnProposed(1, 3, "a", "xx", {"a"});
     first.OnProposed(2, 3, "a", "zz", {"a"});
     first.OnVoted(1, 3, "a", "xx");
-    second.OnProposed(1, 3, "b", "yy", {"a"});
+    log::LogMessage answer;
+    log::SlotReply& reply = *answer.mutable_slot_reply();
+    *reply.mutable_ballot() = log::ToProto({3, "b"});
+    reply.set_position(1);
+    reply.mutable_slot()->set_state(log::SlotProto::FAULTY);
+    reply.mutable_slot()->set_hash("xx");
+    *reply.mutable_slot()->mutable_ballot() = log::ToProto({3, "a"});
+    first.OnSent(answer);
+    second.OnProposed(1, 3, "b", "yy", {"a", "b"});
   });
   EXPECT_EQ(cause,
             "ballot 3/replica1 proposed another entry at position 1 than the "
@@ -68,9 +76,21 @@ TEST(LogAgreementTest, AViolationShowsTheHistoryOfItsPosition) {
             "    0.000000  replica0  starts from replica0/disk0\n"
             "    0.000000  replica1  starts from replica1/disk0\n"
             "    0.000000  replica0  promises 3/replica0\n"
-            "    0.000000  replica0  proposes append 7878 in 3/replica0\n"
+            "    0.000000  replica0  proposes append 7878 in 3/replica0, "
+            "which needs 1 of replica0\n"
             "    0.000000  replica0  votes for append 7878 in 3/replica0\n"
-            "    0.000000  replica1  proposes append 7979 in 3/replica1");
+            "    0.000000  replica0  reports to 3/replica1: a damaged vote for "
+            "append 7878 in 3/replica0\n"
+            "    0.000000  replica1  proposes append 7979 in 3/replica1, "
+            "which needs 2 of replica0, replica1");
+}
+
+TEST(LogAgreementTest, AFailureNamesTheHostOfEachMember) {
+  World world(1);
+  LogAgreement agreement(world);
+  agreement.Observe("replica3/disk0")->OnOpened("0123456789abcdef");
+  world.FailStuck("waiting for 30313233");
+  EXPECT_EQ(world.failure(), "waiting for replica3:30313233");
 }
 
 TEST(LogAgreementTest, PromisesAndVotesNeverDecrease) {

@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "core/log/paxos/messages.h"
 
 namespace quorate::sim {
@@ -21,6 +22,20 @@ std::string HostOfDisk(const std::string& disk) {
   return disk.substr(0, disk.find('/'));
 }
 
+// Whether the event belongs to the history that begins with that proposal.
+bool Concerns(const LogHistory::Event& event, const LogHistory::Event& first) {
+  switch (event.action) {
+    case LogHistory::Action::kStart:
+      return event.when >= first.when;
+    case LogHistory::Action::kPromise:
+      return event.ballot >= first.ballot;
+    case LogHistory::Action::kReportEnd:
+      return event.ballot >= first.ballot && event.position <= first.position;
+    default:
+      return event.position == first.position;
+  }
+}
+
 }  // namespace
 
 void LogHistory::Add(Event event) {
@@ -32,6 +47,8 @@ void LogHistory::Add(Event event) {
 void LogHistory::NameMember(const std::string& member,
                             const std::string& disk) {
   hosts_[member] = HostOfDisk(disk);
+  if (member.size() == log::kMemberIdBytes)
+    world_.NameId(log::ShortId(member), hosts_[member]);
 }
 
 void LogHistory::NameEntry(const std::string& hash, const char* type) {
@@ -47,6 +64,14 @@ std::string LogHistory::Describe(const BallotKey& ballot) const {
   return absl::StrCat(ballot.first, "/", HostOf(ballot.second));
 }
 
+std::string LogHistory::DescribeQuorum(
+    const std::vector<std::string>& members) const {
+  std::multiset<std::string> hosts;
+  for (const std::string& member : members) hosts.insert(HostOf(member));
+  return absl::StrCat(members.size() / 2 + 1, " of ",
+                      absl::StrJoin(hosts, ", "));
+}
+
 std::string LogHistory::Describe(const Event& event) const {
   const auto type = types_.find(event.hash);
   const std::string entry =
@@ -58,8 +83,16 @@ std::string LogHistory::Describe(const Event& event) const {
       return "starts from " + *event.disk;
     case Action::kPromise:
       return "promises " + ballot;
+    case Action::kReport:
+      return absl::StrCat(
+          "reports to ", ballot, ": ", event.state,
+          event.hash.empty() ? "" : " for " + entry,
+          event.voted.first == 0 ? "" : " in " + Describe(event.voted));
+    case Action::kReportEnd:
+      return absl::StrCat("reports to ", ballot, ": no vote");
     case Action::kPropose:
-      return absl::StrCat("proposes ", entry, " in ", ballot);
+      return absl::StrCat("proposes ", entry, " in ", ballot, ", which needs ",
+                          DescribeQuorum(*event.members));
     case Action::kVote:
       return absl::StrCat("votes for ", entry, " in ", ballot);
     case Action::kLearn:
@@ -79,12 +112,7 @@ std::string LogHistory::Of(uint64_t position) const {
   std::vector<std::string> lines;
   std::set<std::string> told;
   for (const Event& event : events_) {
-    const bool is_earlier = event.when < first->when;
-    const bool matters = event.action == Action::kStart ? !is_earlier
-                         : event.action == Action::kPromise
-                             ? event.ballot >= first->ballot
-                             : event.position == position;
-    if (!matters) continue;
+    if (!Concerns(event, *first)) continue;
     const std::string text =
         absl::StrCat(HostOfDisk(*event.disk), "  ", Describe(event));
     if (!told.insert(text).second && event.action != Action::kStart) continue;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/log/paxos/log.pb.h"
 #include "sim/world/coordination.h"
@@ -150,7 +151,10 @@ void SteadyLeader::GaveUp(Host& host, absl::string_view reason,
   if (leader.generation < generation_) {
     return world_.Tolerate("a leader stepped down: the log was forced");
   }
-  if (IsMisled(leader, elector)) return world_.Tolerate(kMisled);
+  // No fault of ZooKeeper silences the log's members.
+  if (!absl::StrContains(reason, "members of the log answer") &&
+      IsMisled(leader, elector))
+    return world_.Tolerate(kMisled);
   io::Instant challenged = world_.now();
   for (const Replica& rival : replicas_) {
     if (rival.campaign_ballot <= leader.campaign_ballot) continue;

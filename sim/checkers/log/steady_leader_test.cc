@@ -195,5 +195,14 @@ TEST(SteadyLeaderTest, SoIsTroubleWithZooKeeperIfThatElects) {
   EXPECT_FALSE(restored(false, 1s));
 }
 
+TEST(SteadyLeaderTest, ZooKeeperDoesNotExcuseALostQuorum) {
+  ScriptedTerm r;
+  Ensemble zookeeper(r.world, {&r.host(2)});
+  zookeeper.RollBack(zookeeper.BackUp());
+  r.checker.GaveUp(r.host(0), "only 1 of 3 members of the log answer",
+                   &zookeeper);
+  EXPECT_TRUE(r.world.failure());
+}
+
 }  // namespace
 }  // namespace quorate::sim

@@ -1,6 +1,7 @@
 #include "sim/log_cluster.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -387,10 +388,11 @@ void LogCluster::Elect(int i) {
   });
 }
 
-void LogCluster::TransferLeadership(int i) {
+void LogCluster::TransferLeadership(int i, std::optional<int> successor) {
   if (!up(i) || process(i).paused()) return;
-  process(i).Run([this, i] {
-    node(i)->TransferLeadership();
+  process(i).Run([this, i, successor] {
+    successor ? node(i)->TransferLeadershipTo(address(*successor).ToString())
+              : node(i)->TransferLeadership();
     // A candidate has nothing to transfer, and abandons its election.
     if (!options_.builtin_election) node(i)->Resign();
     replica(i)->EndTerm();
@@ -412,11 +414,12 @@ void LogCluster::Append(int i, size_t bytes) {
   const std::string payload =
       absl::StrCat("payload-", next_payload_++, ".", std::string(bytes, 'x'));
   // As in a master, only some changes are those of a user, and get a mark.
-  process(i).Run([this, i, payload, is_users = next_payload_ % 5 == 0] {
+  process(i).Run([this, i, payload, count = next_payload_] {
     const auto request =
-        is_users ? node(i)->BeginUserRequest("an append") : nullptr;
-    node(i)->Append(payload, [this, i, payload](absl::StatusOr<uint64_t> at) {
+        count % 5 == 0 ? node(i)->BeginUserRequest("an append") : nullptr;
+    node(i)->Append(payload, [=, this](absl::StatusOr<uint64_t> at) {
       if (!at.ok()) return;
+      succeeded_below_ = std::max(succeeded_below_, count);
       durability_.Acknowledged(*at, payload);
       world_.Note(host(i).name(), "acknowledges", *at);
     });
@@ -427,7 +430,9 @@ void LogCluster::Truncate(int i, uint64_t to) {
   if (!up(i) || process(i).paused()) return;
   durability_.MayTruncate(to);
   process(i).Run([this, i, to] {
-    node(i)->Truncate(to, [](absl::StatusOr<uint64_t>) {});
+    node(i)->Truncate(to, [this, to](const absl::StatusOr<uint64_t>& at) {
+      if (at.ok()) truncated_ = std::max(truncated_, to);
+    });
   });
 }
 
@@ -482,6 +487,7 @@ void LogCluster::ReplaceId(int at, const std::string& old_id, int fresh) {
 
 void LogCluster::Change(int at, const log::MemberChange& change) {
   members_changed_ = true;
+  asked_to_add_.insert(change.add.begin(), change.add.end());
   std::string dead;
   for (int i = 0; i < size(); ++i) {
     const bool added =
@@ -490,13 +496,21 @@ void LogCluster::Change(int at, const log::MemberChange& change) {
   }
   process(at).Run([this, at, change, dead] {
     node(at)->ChangeMembers(
-        change, [this, at, dead](const absl::Status& outcome) {
+        change, [this, at, change, dead](const absl::Status& outcome) {
           change_outcome = outcome;
-          if (outcome.ok())
+          if (outcome.ok()) {
             world_.Took(Fault::kMembersChanged, host(at).name());
+            removed_.insert(change.remove.begin(), change.remove.end());
+          }
           if (!dead.empty()) world_.Took(Fault::kDeadHostAdded, dead);
         });
   });
+}
+
+std::vector<std::string> LogCluster::RemovedForGood() const {
+  std::vector<std::string> ids;
+  std::ranges::set_difference(removed_, asked_to_add_, std::back_inserter(ids));
+  return ids;
 }
 
 void LogCluster::Read(int i) {
@@ -543,6 +557,12 @@ void LogCluster::OnLeads(int i, uint64_t epoch) {
   if (!foreign(i) && !agreement_.IsEpoch(epoch)) {
     world_.Fail(absl::StrCat("replica", i, " leads in epoch ", epoch,
                              ", which the log has not chosen"));
+  }
+  const uint64_t last = durability_.highest();
+  if (!foreign(i) && last < epoch && replica(i)->committed < last &&
+      std::max(base, replica(i)->base) <= last) {
+    world_.Fail(absl::StrCat("replica", i,
+                             " leads before it has delivered position ", last));
   }
   // A damaged entry may fail to read while it is fetched, but must not be
   // wrong.

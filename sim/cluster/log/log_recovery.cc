@@ -67,7 +67,7 @@ void Demand::Await(const std::function<bool()>& condition, io::Duration at_most,
 
 void Demand::GoesOn() {
   Await([this] { return AskForLeader(log_) >= 0; }, kLeader, "one leads");
-  const uint64_t before = log_.acknowledged();
+  const auto succeeds = log_.NewAppendSucceeds();
   io::Instant next = world_.now();
   Await(
       [&] {
@@ -76,7 +76,7 @@ void Demand::GoesOn() {
           log_.Append(leader);
           next = world_.now() + kAppendAgain;
         }
-        return log_.acknowledged() > before;
+        return succeeds();
       },
       kAppend, "an append is acknowledged");
   // Without a leader all may lack what its predecessor has acknowledged last.
@@ -113,13 +113,13 @@ void Demand::Tries(const std::function<bool()>& enough) {
 }
 
 void Demand::Halts() {
-  const uint64_t before = log_.acknowledged();
+  const auto succeeds = log_.NewAppendSucceeds();
   bool said = false;
   Tries([&] {
     said = said || SaysWhy();
     return false;
   });
-  if (log_.acknowledged() > before) {
+  if (succeeds()) {
     return world_.Fail(
         absl::StrCat("the log goes on although ", prognosis_.reason));
   }
@@ -132,14 +132,14 @@ void Demand::Halts() {
 
 // The oracle cannot predict what the log waits for, but the log must name it.
 void Demand::GoesOnOrSaysWhy() {
-  const uint64_t before = log_.acknowledged();
+  const auto succeeds = log_.NewAppendSucceeds();
   bool said = false;
   Tries([&] {
     // What a replica waited for at first may have arrived since.
     said = SaysAnything();
-    return log_.acknowledged() > before;
+    return succeeds();
   });
-  if (log_.acknowledged() > before) return;
+  if (succeeds()) return;
   if (said) return world_.Tolerate("the log halted: its majority is in doubt");
   world_.FailStuck(absl::StrCat("the log halts, which it may, as ",
                                 prognosis_.reason, ", and no member says why"));
@@ -214,11 +214,6 @@ bool Demand::SaysWhy() {
   return !any_replica;
 }
 
-bool IsSound(LogCluster& log, int i) {
-  return !log.retired(i) && !log.foreign(i) && !log.disks().WasQuarantined(i) &&
-         log.disks().Known(i).state == DiskState::kWhole;
-}
-
 bool IsMajorityOfAll(LogCluster& log, const std::vector<int>& replicas) {
   return std::ranges::all_of(
       log.agreement().LiveMemberships(), [&](const auto& members) {
@@ -229,10 +224,16 @@ bool IsMajorityOfAll(LogCluster& log, const std::vector<int>& replicas) {
       });
 }
 
-// Appends at every leader among `replicas` until one append is acknowledged.
+}  // namespace
+
+bool IsSound(LogCluster& log, int i) {
+  return !log.retired(i) && !log.foreign(i) && !log.disks().WasQuarantined(i) &&
+         log.disks().Known(i).state == DiskState::kWhole;
+}
+
 bool AppendsWithin(World& world, LogCluster& log,
                    const std::vector<int>& replicas, io::Duration at_most) {
-  const uint64_t before = log.acknowledged();
+  const auto succeeds = log.NewAppendSucceeds();
   const auto leads = [&](int i) {
     return log.progress(i).state == State::kLeading;
   };
@@ -244,28 +245,10 @@ bool AppendsWithin(World& world, LogCluster& log,
       if (!has_leader && log.progress(i).state == State::kFollowing)
         log.Elect(i);
     }
-    if (world.RunUntil([&] { return log.acknowledged() > before; },
-                       kAppendAgain))
-      return true;
+    if (world.RunUntil(succeeds, kAppendAgain)) return true;
   }
   return false;
 }
-
-// A follower that only receives nothing still asks for pre-votes.
-void CheckReportedSilence(World& world, LogCluster& log, int leader,
-                          int absent) {
-  for (const log::LogStatus::Peer& peer : log.status(leader).peers) {
-    const bool is_silent = peer.id == log.disks().MemberOn(absent) &&
-                           (!log.up(absent) || peer.silent > 3s);
-    if (peer.member && is_silent != (peer.state == "silent"))
-      world.Fail(absl::StrCat("replica", leader, " reports ",
-                              log.agreement().history().HostOf(peer.id), " as ",
-                              peer.state, " while replica", absent,
-                              " is away"));
-  }
-}
-
-}  // namespace
 
 std::vector<int> DrawMajority(LogCluster& log, io::Random& random) {
   std::vector<int> majority;
@@ -301,37 +284,6 @@ void AwaitProgress(World& world, LogCluster& log,
                      kConvergence + delay))
     return;
   world.FailStuck("a healed replica does not catch up\n  healed: " + healed);
-}
-
-void CheckEachFollowerIsSpare(
-    World& world, LogCluster& log,
-    const std::function<void(int replica, bool is_absent)>& set_absent) {
-  // A replica may vote again, and a leader may raise its ballot.
-  constexpr io::Duration kReturn = 4s;
-  constexpr io::Duration kAbsence = 4s;
-  world.RunFor(kReturn);
-  const int leader = AskForLeader(log);
-  if (leader < 0) return;
-  const log::LogStatus before = log.status(leader);
-  const std::vector<int> members = log.Members(leader);
-  if (members.size() < std::max<size_t>(3, before.members.size()) ||
-      before.metrics.at("log/members_changing") != 0 ||
-      !std::ranges::all_of(members, [&](int i) { return IsSound(log, i); }))
-    return;
-  for (const int follower : members) {
-    if (follower == leader) continue;
-    set_absent(follower, true);
-    const bool appends = AppendsWithin(world, log, {leader}, kAppend);
-    world.RunFor(kAbsence);
-    CheckReportedSilence(world, log, leader, follower);
-    set_absent(follower, false);
-    world.RunFor(kReturn);
-    if (log.agreement().members() != before.members) return;
-    if (appends && log.status(leader).epoch == before.epoch) continue;
-    return world.Fail(absl::StrCat("replica", leader,
-                                   " cannot lead without replica", follower,
-                                   ", although all other members are sound"));
-  }
 }
 
 int AskForLeader(LogCluster& log) {

@@ -32,13 +32,12 @@ std::vector<int> DrawMajority(LogCluster& log, io::Random& random);
 void AwaitProgress(World& world, LogCluster& log,
                    const std::vector<int>& majority, io::Duration delay = {});
 
-// Takes each follower away in turn, and requires that the leader stays and
-// acknowledges appends. It needs the built-in election, and does nothing unless
-// at least three members are all sound. `set_absent` injects and ends the
-// fault.
-void CheckEachFollowerIsSpare(
-    World& world, LogCluster& log,
-    const std::function<void(int replica, bool is_absent)>& set_absent);
+// Whether the replica takes part, on a disk that has never lost anything.
+bool IsSound(LogCluster& log, int i);
+// Appends at every leader among `replicas` until one of those appends is
+// acknowledged. They campaign if none leads.
+bool AppendsWithin(World& world, LogCluster& log,
+                   const std::vector<int>& replicas, io::Duration at_most);
 
 // Asks a replica to campaign if the replicas do not elect by themselves.
 // Returns the leader, or -1 unless exactly one replica leads.

@@ -2,8 +2,7 @@
 //
 // * the leader makes each automatic change of docs/internals/replicated-log.md
 //   at its time, neither earlier nor later, and makes no other one;
-// * a valid request succeeds, also when it is repeated, and no invalid one
-// does;
+// * a valid request succeeds, also if it is repeated, and no invalid one does;
 // * `mesos recover` forces a log only without a majority, a witness of a leader
 //   and an objection, and brings the other hosts back;
 // * a member needs no join token, and one from a backup is quarantined;
@@ -21,9 +20,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/log/hosts/majority_recovery.h"
 #include "core/log/paxos/messages.h"
 #include "io/status_macros.h"
+#include "sim/cluster/log/log_laws.h"
 #include "sim/swarms/log/log_console.h"
 #include "sim/swarms/log/mistakes.h"
 #include "sim/swarms/log/status_checks.h"
@@ -116,12 +117,19 @@ class MembersSwarm {
       Step();
       CheckService();
     }
+    if (facts_.generation == 0) CheckDecisionsHaveLasted(world_, log_);
     if (plan_.at("restore") != 0 && facts_.quorum > 1 && !world_.failure())
       RestoreDisk();
   }
 
  private:
   bool OneIn(uint64_t n) { return random_->Below(n) == 0; }
+  template <typename... Words>
+  void Say(const Words&... words) {
+    world_.Span("user", absl::StrCat(words...), true);
+  }
+  // Whether a second event meets the change that is pending.
+  bool Interferes() { return plan_.at("interference") != 0 && OneIn(2); }
   bool Require(bool holds, absl::string_view otherwise) {
     if (!holds) world_.Fail(std::string(otherwise));
     return !world_.failure();
@@ -161,7 +169,15 @@ class MembersSwarm {
     Require(world_.RunUntil(has_opened, 5s), "a replica does not start");
   }
 
+  void ReplaceLeader() {
+    for (const int leader : log_.Leaders()) {
+      Say("makes replica", leader, " hand over");
+      log_.TransferLeadership(leader);
+    }
+  }
+
   void Declare(int quorum) {
+    Say("restarts the members with --quorum=", quorum);
     facts_.quorum = quorum;
     for (const int i : members_) {
       world_.RunFor(2s);
@@ -174,8 +190,14 @@ class MembersSwarm {
   int RetireOne() {
     const int i = members_.back();
     members_.pop_back();
+    Say("stops replica", i, " for good");
     log_.Retire(i);
     return i;
+  }
+
+  int Add(int quorum) {
+    Say("starts the empty replica", log_.size(), " with --quorum=", quorum);
+    return log_.Add(quorum);
   }
 
   void Hold(io::Duration time, absl::string_view when) {
@@ -187,6 +209,12 @@ class MembersSwarm {
 
   // An invalid request must fail in every phase of the change.
   void AwaitChange(io::Duration delay, absl::string_view what) {
+    if (Interferes() && members_.size() > 3) {
+      // The successor of a leader begins the delay anew.
+      Hold(random_->Between(0s, delay - 1s), absl::StrCat("too early: ", what));
+      ReplaceLeader();
+    }
+    Say("awaits that ", what);
     Hold(delay - 1s, absl::StrCat("too early: ", what));
     const auto is_done = [this] {
       return log_.agreement().members().size() == members_.size() &&
@@ -195,7 +223,10 @@ class MembersSwarm {
     };
     const io::Instant deadline = world_.now() + kChangeSlack + 1s;
     while (!is_done() && !world_.failure()) {
-      if (world_.now() > deadline) return world_.FailStuck(std::string(what));
+      if (world_.now() > deadline) {
+        return world_.FailStuck(absl::StrCat(
+            "not within ", (delay + kChangeSlack) / 1s, " s: ", what));
+      }
       world_.RunFor(50ms);
       for (const int leader : log_.Leaders()) RemoveStranger(leader);
     }
@@ -230,6 +261,7 @@ class MembersSwarm {
   // The truncation removes the entry that began the epoch.
   void Truncate() {
     facts_.base = log_.agreement().learned();
+    Say("truncates below position ", facts_.base);
     for (const int leader : log_.Leaders()) log_.Truncate(leader, facts_.base);
     world_.RunFor(1s);
     log_.Kill(members_.back());
@@ -238,6 +270,7 @@ class MembersSwarm {
   }
 
   void RestartWithToken(int i, const char* token) {
+    Say("restarts replica", i, " with the join token '", token, "'");
     log_.Kill(i);
     log_.SetJoinToken(i, token);
     Start(i);
@@ -254,7 +287,7 @@ class MembersSwarm {
   void Grow() {
     const int quorum = facts_.quorum + 1;
     if (OneIn(2)) {
-      const std::vector<int> added = {log_.Add(quorum), log_.Add(quorum)};
+      const std::vector<int> added = {Add(quorum), Add(quorum)};
       Hold(2 * kPlainDelay, "before all declare the new size");
       Declare(quorum);
       members_.insert(members_.end(), added.begin(), added.end());
@@ -263,13 +296,13 @@ class MembersSwarm {
     Declare(quorum);
     const int silent = members_.back();
     if (quorum == 3) Stop(silent);
-    members_.push_back(log_.Add(quorum));
+    members_.push_back(Add(quorum));
     Hold(2 * kPlainDelay, "to two, or without the word of a silent member");
     if (quorum == 3) {
       Start(silent);
       AwaitChange(kPlainDelay, "the log gains a fourth member");
     }
-    members_.push_back(log_.Add(quorum));
+    members_.push_back(Add(quorum));
     AwaitChange(kPlainDelay, "the log grows");
   }
 
@@ -294,6 +327,7 @@ class MembersSwarm {
 
   void ReplaceDisk() {
     Stop(members_.back());
+    Say("wipes the disk of replica", members_.back());
     log_.Wipe(members_.back());
     Start(members_.back());
     AwaitChange(kPlainDelay, "an empty replica replaces its predecessor");
@@ -309,6 +343,7 @@ class MembersSwarm {
     Start(restored);
     CheckService();
     for (const int i : members_) Stop(i);
+    Say("reverts the disk of replica", restored);
     log_.Restore(restored, backup);
     for (const int i : members_) Start(i);
     world_.RunFor(2s);
@@ -316,9 +351,10 @@ class MembersSwarm {
   }
 
   void ReplaceHost() {
-    RetireOne();
+    const int silent = RetireOne();
     world_.RunFor(3s);
-    const int i = members_.emplace_back(log_.Add(facts_.quorum));
+    const int i = members_.emplace_back(Add(facts_.quorum));
+    if (Interferes()) return ReturnInTime(silent);
     if (OneIn(2)) {
       RestartWithToken(i, "mistyped");
       Hold(kReplacementDelay + kChangeSlack, "without the join token");
@@ -327,8 +363,18 @@ class MembersSwarm {
     AwaitChange(kReplacementDelay, "a new host replaces a silent member");
   }
 
+  // The silent member returns while its replacement is pending.
+  void ReturnInTime(int silent) {
+    Hold(random_->Between(0s, kReplacementDelay - 2s), "too early");
+    Say("starts replica", silent, " again");
+    Start(silent);
+    Hold(kReplacementDelay + kChangeSlack, "although the member has returned");
+    RetireOne();
+    members_.push_back(silent);
+  }
+
   void UseSpare() {
-    const int spare = log_.Add(facts_.quorum);
+    const int spare = Add(facts_.quorum);
     CheckService();
     RetireOne();
     members_.push_back(spare);
@@ -341,14 +387,16 @@ class MembersSwarm {
     log::ChangeMembers& change = *request.mutable_change_members();
     for (const int i : add) change.add_add(log_.disks().MemberOn(i));
     for (const int i : remove) change.add_remove(log_.disks().MemberOn(i));
-    change.set_bulk(bulk);
+    if (bulk || !Interferes()) change.set_bulk(bulk);
+    Say("adds {", absl::StrJoin(add, ", "), "} and removes {",
+        absl::StrJoin(remove, ", "), "}");
     return console_.Ask(members_, request).status();
   }
 
   void Swap() {
     const bool bulk = OneIn(2);
-    std::vector<int> added = {log_.Add(facts_.quorum)};
-    if (bulk) added.push_back(log_.Add(facts_.quorum));
+    std::vector<int> added = {Add(facts_.quorum)};
+    if (bulk) added.push_back(Add(facts_.quorum));
     const std::vector<int> removed(members_.end() - std::ssize(added),
                                    members_.end());
     world_.RunFor(3s);
@@ -367,6 +415,7 @@ class MembersSwarm {
     }
     Expect(Request(added, removed, bulk), Code::kOk, "a swap");
     std::ranges::copy(added, members_.end() - std::ssize(added));
+    if (Interferes()) return ActOnSwap(removed);
     Expect(Request(added, removed, bulk), Code::kOk, "a repeated swap");
     if (OneIn(3)) {
       CheckService();
@@ -375,6 +424,14 @@ class MembersSwarm {
       Start(members_[0]);
     }
     for (const int i : removed) log_.Retire(i);
+  }
+
+  // The answer has said that the removed members may be stopped.
+  void ActOnSwap(const std::vector<int>& removed) {
+    for (const int i : removed) log_.Retire(i);
+    Say("cuts the power");
+    for (const int i : members_) log_.LosePower(i);
+    for (const int i : members_) Start(i);
   }
 
   void StopOne() {
@@ -427,6 +484,7 @@ class MembersSwarm {
   }
 
   absl::Status Perform(Action action, int i) {
+    Say("takes a step of `mesos recover` at replica", i);
     if (action == Action::kJoin)
       return console_.Change(Goal::kAdd, i, members_);
     log_.Kill(i);
@@ -486,6 +544,7 @@ Plan DrawMembersPlan(uint64_t seed) {
   const uint64_t founded = random->Below(5) == 0 ? 1 : 0;
   plan.Add({"founded", Plan::Kind::kOption, founded, 0, 1});
   plan.Add({"host-decides", Plan::Kind::kOption, random->Below(2), 0, 1});
+  plan.Add({"interference", Plan::Kind::kOption, random->Below(2), 0, 1});
   return plan;
 }
 
