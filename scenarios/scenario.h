@@ -166,17 +166,17 @@ void SetReplayProgram(const std::string& program);
   } while (false)
 
 // Lets `time` pass, and checks the condition after each event.
-#define EXPECT_THROUGHOUT(condition, time)                                   \
-  do {                                                                       \
-    if (quorate::scenarios::AwaitStep(                                       \
-            world, #time ", while " #condition,                              \
-            [&] { return !(condition); }, (time))) {                         \
-      world.FailExpectation(                                                 \
-          absl::StrCat(__FILE__, ":", __LINE__,                              \
-                       ": does not hold throughout " #time ": " #condition)); \
-      if (!world.defers_misses()) return;                                    \
-    }                                                                        \
-    if (world.failure()) return;                                             \
+#define EXPECT_THROUGHOUT(condition, time)                                    \
+  do {                                                                        \
+    if (quorate::scenarios::AwaitStep(                                        \
+            world, #time ", while " #condition, [&] { return !(condition); }, \
+            (time))) {                                                        \
+      world.FailExpectation(absl::StrCat(__FILE__, ":", __LINE__,             \
+                                         ": does not hold throughout " #time  \
+                                         ": " #condition));                   \
+      if (!world.defers_misses()) return;                                     \
+    }                                                                         \
+    if (world.failure()) return;                                              \
   } while (false)
 
 // As EXPECT_NOW, but a miss always ends the scenario. Use it for a condition

@@ -30,6 +30,7 @@
 #include "core/agent/lifecycle/power_off.h"
 #include "core/agent/lifecycle/recovery.h"
 #include "core/agent/lifecycle/registration.h"
+#include "core/agent/lifecycle/seen_changes.h"
 #include "core/agent/nested/nested_api.h"
 #include "core/agent/operations/operations.h"
 #include "core/agent/operations/volume_users.h"
@@ -225,6 +226,7 @@ class Agent::Core final : private Registration::Listener,
   Store store_;
   files::Files files_;
   metrics::Metrics metrics_;
+  SeenChanges seen_changes_{environment_, store_.paths().MetaSeenChanges()};
   Registration registration_;
   Sandboxes sandboxes_;
   Consoles consoles_;
@@ -555,6 +557,7 @@ Snapshot Agent::Core::MakeSnapshot() const {
 // Startup and shutdown
 
 absl::Status Agent::Core::OnMachineRead(const RecoveredMachine& machine) {
+  seen_changes_.Restore(machine.seen_changes);
   if (machine.drain.has_value()) drain_.Restore(*machine.drain);
   if (!machine.resources.has_value()) return absl::OkStatus();
   return operations_.Restore(*machine.resources);
@@ -625,6 +628,8 @@ void Agent::Core::Describe(wire::ReregisterAgent* message) {
   message->set_version(kVersion);
   if (!options_.only_platform.empty())
     message->set_only_platform(options_.only_platform);
+  if (std::string seen = seen_changes_.Report(); !seen.empty())
+    message->set_seen_changes(std::move(seen));
   for (const std::string& name : Capabilities()) {
     message->add_capabilities(name);
   }
@@ -666,6 +671,8 @@ void Agent::Core::OnMessage(wire::AgentMessage message) {
       steps_.overlay->OnUpdate(message.network_update().update());
     return;
   }
+  if (message.has_latest_changes())
+    return seen_changes_.Add(message.latest_changes().changes());
   if (message.token_update().has_accounts())
     accounts_.Set(message.token_update().accounts());
   if (message.has_token_update()) return tokens_.Apply(message.token_update());

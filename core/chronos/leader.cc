@@ -39,6 +39,7 @@ constexpr io::Duration kRefusalDelay = std::chrono::seconds(5);
 scheduler::DriverOptions DriverOptionsOf(const Leader::Process& process) {
   scheduler::DriverOptions driver{.master = process.shell.options().master};
   driver.authorization = process.shell.MasterAuthorization();
+  driver.witnesses = process.shell.witnesses();
   driver.framework.set_user(process.options.defaults.user);
   driver.framework.set_hostname(process.shell.options().hostname);
   driver.framework.set_webui_url(io::UrlPrefix(process.environment.network()) +

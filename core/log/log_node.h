@@ -31,6 +31,11 @@
 #include "core/protocol/link/link.h"
 #include "io/environment.h"
 
+namespace quorate::witness {
+class Change;
+class Changes;
+}  // namespace quorate::witness
+
 namespace quorate::log {
 
 class LogMessage;
@@ -187,7 +192,8 @@ struct LogStatus {
     kOneHistory,
     kMajority,
     kNewGeneration,
-    kNewMember
+    kNewMember,
+    kMissingChanges,  // They must return, or their loss must be accepted.
   };
 
   struct Peer {
@@ -223,6 +229,10 @@ struct LogStatus {
   bool appends_on_full_disk = false;
   // That of each refusal's remedy, by its address, unless it is kOther.
   std::map<std::string, Need> needs_of_refusals;
+  // The position at which an operator has last accepted a loss, or 0.
+  uint64_t accepted_loss_at = 0;
+  // An epoch is its first position plus this, which only such a loss raises.
+  uint64_t epoch_offset = 0;
 };
 const char* ToString(LogStatus::State state);
 
@@ -354,6 +364,16 @@ class LogNode {
   // costs one more position. `request` describes it in messages.
   [[nodiscard]] std::shared_ptr<void> BeginUserRequest(
       absl::string_view request);
+
+  // While the application leads, calls `callback` with the log's latest change
+  // by a user: when the term begins, and before each new change is answered.
+  using OnChange = std::function<void(const witness::Change&)>;
+  void WatchChanges(OnChange callback);
+  // Returns false if this leader lacks one of the changes of its log that a
+  // witness has seen. The application must then take no further action. Its
+  // term ends, and none begins until the changes return or an operator accepts
+  // their loss; see paxos/missing_changes.h.
+  bool CheckWitness(const witness::Changes& seen);
 
   // Lets this replica judge by the use of all logs of its host. While it hears
   // another history, and once it has given way, `on_dispute` is called at each

@@ -164,6 +164,7 @@ class Marathon final : public framework_host::Framework {
   absl::StatusOr<std::unique_ptr<Assembly>> Recover(
       io::Environment& environment, store::Store& store) {
     EngineOptions options = options_.engine;
+    options.witnesses = host_.witnesses();
     if (options.webui_url.empty()) {
       options.webui_url =
           io::UrlPrefix(environment_.network()) + host_.address();

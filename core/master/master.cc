@@ -51,6 +51,7 @@
 #include "core/master/leadership/handover.h"
 #include "core/master/leadership/leadership.h"
 #include "core/master/leadership/problem_log.h"
+#include "core/master/leadership/witnesses.h"
 #include "core/master/maintenance/maintenance.h"
 #include "core/master/offers/offers.h"
 #include "core/master/offers/role_settings.h"
@@ -78,6 +79,7 @@
 #include "core/protocol/wire/names.h"
 #include "core/protocol/wire/room.h"
 #include "core/protocol/wire/secret_names.h"
+#include "core/protocol/witness/changes.h"
 #include "core/security/auth/password_checks.h"
 #include "core/security/auth/security.h"
 #include "io/status_macros.h"
@@ -165,6 +167,7 @@ struct MasterComponents {
             scheduler_api, operator_api, files),
         maintenance(context, offers, agents, endpoints),
         handover(context, leadership, endpoints),
+        witnesses(context, leadership.log()),
         tokens(context, [&own_tokens] { own_tokens.Renew(); }),
         token_routes(context, endpoints, tokens),
         secret_routes(context, endpoints),
@@ -222,6 +225,7 @@ struct MasterComponents {
     AddProblemApi(leadership);
     AddBuildApi();
     AddJobRelay();
+    AddWitnesses();
     monitoring::AddExpiryGauge(environment.network(), context.metrics);
   }
 
@@ -259,6 +263,13 @@ struct MasterComponents {
     scheduler_api.AddMessage(
         problems::kChannel,
         std::bind_front(&ProblemWatch::OnReport, &problem_watch));
+  }
+
+  void AddWitnesses() {
+    agents.AddListener(&witnesses);
+    scheduler_api.AddMessage(
+        witness::kChannel,
+        std::bind_front(&Witnesses::OnPublished, &witnesses));
   }
 
   void AddJobRelay() {
@@ -327,6 +338,7 @@ struct MasterComponents {
   Endpoints endpoints;
   Maintenance maintenance;
   Handover handover;
+  Witnesses witnesses;
   TokenPublisher tokens;
   TokenRoutes token_routes;
   SecretRoutes secret_routes;
@@ -444,6 +456,7 @@ class Master::Core final : public Leadership::Listener {
     components_->frameworks.CheckInvariants();
     components_->endpoints.CheckInvariants();
   }
+  log::LogNode& log() { return leadership_.log(); }
   bool leads() const {
     return leadership_.leadership_state().phase ==
            LeadershipState::Phase::kLeading;
@@ -761,6 +774,9 @@ Master::View Master::view() const { return core_->view(); }
 bool Master::leads() const { return core_->leads(); }
 uint64_t Master::epoch() const { return core_->epoch(); }
 const std::string& Master::id() const { return core_->id(); }
+std::map<std::string, double> Master::log_metrics() const {
+  return core_->log().status().metrics;
+}
 const Cluster& Master::cluster() const { return core_->cluster(); }
 const registry::RegistryState& Master::registry() const {
   return core_->registry();

@@ -57,6 +57,8 @@ class Master {
   // has applied the log.
   const Cluster& cluster() const;
   const registry::RegistryState& registry() const;
+  // The gauges and counters of its replica, such as "log/voting".
+  std::map<std::string, double> log_metrics() const;
   // The size and the limit of each queue in this master.
   std::vector<QueueSize> queues() const;
 

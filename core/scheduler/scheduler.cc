@@ -16,6 +16,8 @@
 #include "core/protocol/api/subscription.h"
 #include "core/protocol/wire/leader_term.h"
 #include "core/protocol/wire/subscribe_attempt.h"
+#include "core/protocol/witness/changes.h"
+#include "core/scheduler/witness_link.h"
 
 namespace quorate::scheduler {
 namespace {
@@ -84,6 +86,10 @@ class Driver::Core {
         random_(environment.random().Split("scheduler")),
         // All drivers of a process get the same number.
         process_(environment.random().Split("scheduler process")->Next()) {}
+  ~Core() {
+    if (detector_ != nullptr && options_.witnesses != nullptr)
+      options_.witnesses->publish = nullptr;
+  }
 
   void Start();
   // `call` has the framework's id.
@@ -108,6 +114,8 @@ class Driver::Core {
   void OnEvent(const Event& event);
   void OnSubscribed(const Event& event);
   void OnRecord(absl::string_view record);
+  bool TakesWitnessReport(const Event::Message& message);
+  void PublishChange();
   void OnRefused(const http::Response& answer);
   void OnCallAnswered(Call::Type type, absl::StatusOr<http::Response> answer,
                       const OnAnswer& on_answer);
@@ -163,6 +171,8 @@ void Driver::Core::Start() {
   // A framework does not know the cluster id in advance.
   detector_ = election::NewDetector(environment_, options_.master,
                                     /*cluster_id=*/"", on_leader);
+  if (options_.witnesses != nullptr)
+    options_.witnesses->publish = [this] { PublishChange(); };
 }
 
 void Driver::Core::OnLeader(const std::optional<MasterInfo>& leader) {
@@ -251,8 +261,38 @@ void Driver::Core::OnEvent(const Event& event) {
     case Event::ERROR:
       return Fail(FailureOf(event.error()), event.error().message());
     default:
-      if (subscribed_) scheduler_->OnEvent(event);
+      if (subscribed_ && !TakesWitnessReport(event.message()))
+        scheduler_->OnEvent(event);
   }
+}
+
+bool Driver::Core::TakesWitnessReport(const Event::Message& message) {
+  if (message.executor_id().value() != witness::kChannel ||
+      !message.agent_id().value().empty())
+    return false;
+  if (options_.witnesses == nullptr ||
+      options_.witnesses->check(message.data()))
+    return true;
+  // The scheduler learns of no task, and can send no call, until its term ends.
+  failure_ = Failure::kRefused;
+  Disconnect();
+  scheduler_->OnDisconnected();
+  return true;
+}
+
+void Driver::Core::PublishChange() {
+  if (!subscribed_ || options_.witnesses == nullptr ||
+      options_.witnesses->latest.empty())
+    return;
+  Call call;
+  call.set_type(Call::MESSAGE);
+  *call.mutable_framework_id() = framework_id();
+  call.mutable_message()->mutable_agent_id()->set_value("");
+  call.mutable_message()->mutable_executor_id()->set_value(witness::kChannel);
+  call.mutable_message()->set_data(options_.witnesses->latest);
+  // The next change or subscription makes up for a call that is dropped.
+  const absl::Status sent = Send(call, [](const absl::Status&) {});
+  LOG_IF(WARNING, !sent.ok()) << "cannot publish the latest change: " << sent;
 }
 
 void Driver::Core::OnSubscribed(const Event& event) {
@@ -279,6 +319,7 @@ void Driver::Core::OnSubscribed(const Event& event) {
       http::ClientOptions{.max_queued_requests = kMaxUnanswered});
   LOG(INFO) << "subscribed at " << target_->ToString() << " as "
             << subscribed.framework_id().value();
+  PublishChange();
   scheduler_->OnSubscribed(
       subscribed.framework_id(),
       subscribed.has_master_info() ? subscribed.master_info() : *leader_);

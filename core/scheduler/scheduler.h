@@ -23,6 +23,8 @@
 
 namespace quorate::scheduler {
 
+struct WitnessLink;
+
 struct DriverOptions {
   election::MasterLocation master;
   // Set its `id` to resume a framework that has subscribed before.
@@ -31,6 +33,9 @@ struct DriverOptions {
   // Returns the value of the Authorization header, or an empty string. It is
   // called for each request, so the secret may change. May be null.
   std::function<std::string()> authorization = nullptr;
+  // Only for a framework whose state is in Quorate's replicated log. It
+  // outlives the driver.
+  WitnessLink* witnesses = nullptr;
 };
 
 // Why a driver has stopped.

@@ -79,7 +79,7 @@ class Mailbox {
   std::array<std::array<Pair, kMaxReplicas>, kMaxReplicas> pairs_;
   std::array<const sim::Process*, kMaxReplicas> linked_ = {};
   std::deque<Message> held_;
-  std::deque<Message> recent_;  // The latest delivered messages.
+  std::deque<Message> recent_;    // The latest delivered messages.
   std::deque<Message> requests_;  // Delivered ones, oldest first.
   uint64_t delivered_ = 0;
 };

@@ -252,9 +252,9 @@ void SteppedLog::Elect(const Step& step) {
   const bool gives_up = settings_.builtin_election || step.detail % 4 >= 2;
   if (gives_up) {
     Say("replica", i, " gives up any term or election");
-    log_.TransferLeadership(
-        i, step.whom < 192 ? std::nullopt
-                           : std::optional(step.whom % log_.size()));
+    log_.TransferLeadership(i, step.whom < 192
+                                   ? std::nullopt
+                                   : std::optional(step.whom % log_.size()));
   }
   if (settings_.builtin_election || step.detail % 16 == 15) return;
   Say("replica", i, " campaigns");

@@ -351,7 +351,8 @@ SCENARIO(Store, ADeniedParentIsNamed) {
   REQUIRE_NOW(
       ZooKeeperClient(world, c).Run({{Operation::Kind::kCreate, "/prod"}}));
   c.cluster.zookeeper().Restrict("/prod", "other:secret");
-  only.ChangeFlags([](auto& flags) { flags.store.zookeeper->path = "/prod/a"; });
+  only.ChangeFlags(
+      [](auto& flags) { flags.store.zookeeper->path = "/prod/a"; });
   only.Restart();
   world.RunFor(5s);
   EXPECT_NOW(absl::StrContains(

@@ -6,6 +6,7 @@
 //   meta/lock
 //   meta/resources/reservations  outlasts the agent's id
 //   meta/drain
+//   meta/seen_changes            see lifecycle/seen_changes.h
 //   meta/spare/                  space for a full disk (spare_files.h)
 //   meta/slaves/latest -> <agent id>
 //   meta/slaves/<agent id>/slave.info
@@ -63,6 +64,7 @@ class Paths {
     return MetaResources() + "/reservations";
   }
   std::string MetaDrain() const { return Meta() + "/drain"; }
+  std::string MetaSeenChanges() const { return Meta() + "/seen_changes"; }
   std::string MetaAgent(absl::string_view agent_id) const;
   std::string MetaFrameworks(absl::string_view agent_id) const;
   std::string MetaRuns(absl::string_view agent_id) const;
@@ -97,6 +99,7 @@ struct RecoveredMachine {
   std::optional<ResourcesRecord> resources;
   std::optional<DrainRecord> drain;
   std::vector<std::string> errors;  // As in RecoveredAgent.
+  std::string seen_changes = {};    // The content of that file.
 };
 
 class Checkpoints {

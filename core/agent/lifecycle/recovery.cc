@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/agent/checkpoint/older_records.h"
 #include "core/agent/lifecycle/reconfiguration.h"
+#include "core/agent/lifecycle/seen_changes.h"
 #include "core/hosts/files.h"
 #include "core/security/auth/config.h"
 #include "io/descriptor_shortage.h"
@@ -111,6 +112,8 @@ void Recovery::Start() {
         absl::Status status = stored.status();
         if (status.ok()) {
           *machine = *std::move(stored);
+          machine->seen_changes =
+              SeenChanges::Read(disk, checkpoints.paths().MetaSeenChanges());
           status = ForgetIfCopied(disk, options, checkpoints, &**read);
         }
         if (!status.ok()) *read = status;

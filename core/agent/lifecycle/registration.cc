@@ -68,6 +68,8 @@ const wire::LeaderTerm* TermOf(const wire::AgentMessage& message) {
       return &message.network_update().term();
     case wire::AgentMessage::kTokenUpdate:
       return &message.token_update().term();
+    case wire::AgentMessage::kLatestChanges:
+      return &message.latest_changes().term();
     default:
       return nullptr;
   }
@@ -236,6 +238,8 @@ void Registration::Register() {
     registration.set_version(description.version());
     if (description.has_only_platform())
       registration.set_only_platform(description.only_platform());
+    if (description.has_seen_changes())
+      registration.set_seen_changes(description.seen_changes());
     registration.mutable_capabilities()->Swap(
         description.mutable_capabilities());
     registration.mutable_total_resources()->Swap(

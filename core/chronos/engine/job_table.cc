@@ -11,7 +11,6 @@ namespace quorate::chronos {
 namespace {
 
 constexpr char kFrameworkIdKey[] = "framework_id";
-constexpr char kRestoredKey[] = "restored";
 constexpr char kJobPrefix[] = "job/";
 constexpr char kStatePrefix[] = "state/";
 constexpr char kOrphanPrefix[] = "orphan/";
@@ -41,7 +40,7 @@ absl::Status JobTable::Load(const store::State& state) {
   if (const auto id = state.find(kFrameworkIdKey); id != state.end()) {
     framework_id_ = id->second;
   }
-  restored_ = state.contains(kRestoredKey);
+  restored_ = state.contains(store::kRestoredKey);
   for (const auto& [key, value] : store::WithPrefix(state, kOrphanPrefix)) {
     orphans_.emplace(absl::StripPrefix(key, kOrphanPrefix), value);
   }
@@ -262,7 +261,7 @@ void JobTable::RemoveOrphan(const std::string& task_id) {
 
 bool JobTable::TakeRestoredMark() {
   if (!std::exchange(restored_, false)) return false;
-  changes_.Delete(kRestoredKey);
+  changes_.Delete(std::string(store::kRestoredKey));
   return true;
 }
 

@@ -107,7 +107,10 @@ void AnnouncementDetector::AskNext(const std::string& why) {
   // Ask destroys the old dialer later, because this may run inside its
   // callback.
   wait_limit_ = environment_.clock().RunAfter(pause, [this] { Ask(); });
-  if (!all || reported_ == "") return;
+  if (!all) return;
+  // Masters whose disks were reverted must learn that from their agents.
+  newest_ = {};
+  if (reported_ == "") return;
   LOG(WARNING) << "no master announces a leader; still trying";
   reported_ = "";
   on_leader_(std::nullopt);

@@ -48,18 +48,25 @@ void Registrar::Recover(const mesos::v1::MasterInfo& info, OnRecovered done) {
     if (elected_) Introduce(*std::exchange(elected_, std::nullopt));
     return;
   }
-  fetch_timer_ = environment_.clock().RunAfter(options_.fetch_timeout, [this] {
-    // Get the explanation first; it is gone after resigning.
-    const std::string why = log_->status().explanation;
-    // An introduction that is under way would answer Aborted.
-    const OnRecovered recovered = std::exchange(recovered_, nullptr);
-    Resign();
-    recovered(absl::DeadlineExceededError(
-        absl::StrCat("the registry could not be read in time: ", why)));
-  });
+  LimitFetch();
   log_->Elect([this](absl::StatusOr<uint64_t> epoch) {
     if (!epoch.ok()) return FinishRecovery(epoch.status());
     Introduce(*epoch);
+  });
+}
+
+void Registrar::LimitFetch() {
+  fetch_timer_ = environment_.clock().RunAfter(options_.fetch_timeout, [this] {
+    // Get the explanation first; it is gone after resigning.
+    const log::LogStatus status = log_->status();
+    // No restart brings missing changes back.
+    if (status.need == log::LogStatus::Need::kMissingChanges)
+      return LimitFetch();
+    // An introduction that is under way would answer Aborted.
+    const OnRecovered recovered = std::exchange(recovered_, nullptr);
+    Resign();
+    recovered(absl::DeadlineExceededError(absl::StrCat(
+        "the registry could not be read in time: ", status.explanation)));
   });
 }
 
@@ -335,11 +342,15 @@ void Registrar::OnLeaderChanged(const std::string& address, uint64_t epoch) {
 void Registrar::ReportLeader() {
   if (!on_leader_) return;
   const std::optional<mesos::v1::MasterInfo>& info = state_.master();
-  const bool known = !leader_address_.empty() && info && leader_epoch_ > 0 &&
-                     introduced_ > leader_epoch_ &&
-                     io::Endpoint{info->address().ip(),
-                                  static_cast<uint16_t>(info->address().port())}
-                             .ToString() == leader_address_;
+  // The status is too costly to build after each entry.
+  const bool is_introduced =
+      introduced_ > leader_epoch_ ||
+      introduced_ + log_->status().epoch_offset > leader_epoch_;
+  const bool known =
+      !leader_address_.empty() && info && leader_epoch_ > 0 && is_introduced &&
+      io::Endpoint{info->address().ip(),
+                   static_cast<uint16_t>(info->address().port())}
+              .ToString() == leader_address_;
   std::string id = known ? info->id() : std::string();
   if (reported_leader_ == id) return;
   // The log delivers entries before it reports the epoch that they began.

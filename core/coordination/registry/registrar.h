@@ -283,6 +283,7 @@ class Registrar final : public log::LogNode::Listener {
   };
 
   void Introduce(uint64_t epoch);
+  void LimitFetch();
   void FinishRecovery(absl::StatusOr<uint64_t> epoch);
   void ReportLeader();
   void Enqueue(Operation operation, OnApplied done);

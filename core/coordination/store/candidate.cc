@@ -6,6 +6,25 @@
 #include "core/log/log_node.h"
 
 namespace quorate::store {
+namespace {
+
+constexpr char kAcceptedLossKey[] = "accepted-loss";
+
+// Marks the state as restored, once for each loss that an operator accepts.
+Transaction NoteAcceptedLoss(const log::LogNode* log, const State& state) {
+  const uint64_t position = log == nullptr ? 0 : log->status().accepted_loss_at;
+  const auto noted = state.find(kAcceptedLossKey);
+  Transaction change;
+  if (position == 0 ||
+      (noted != state.end() && noted->second == absl::StrCat(position)))
+    return change;
+  change.Put(kAcceptedLossKey, absl::StrCat(position));
+  if (!state.contains(kRestoredKey))
+    change.Put(std::string(kRestoredKey), "reverted");
+  return change;
+}
+
+}  // namespace
 
 std::string DescribeLocation(const StoreOptions& options) {
   if (!options.zookeeper) return absl::StrCat("--work_dir=", options.work_dir);
@@ -51,7 +70,7 @@ void Candidate::OnElected(uint64_t epoch, Journal& journal) {
                     .snapshot_slack_bytes = options_.snapshot_slack_bytes},
       counters_);
   // The first batch announces this leader and proves that it can write.
-  writer_->Commit({}, [this, epoch] {
+  writer_->Commit(NoteAcceptedLoss(log(), writer_->state()), [this, epoch] {
     reported_elected_ = true;
     listener_->OnElected(epoch, *writer_);
   });

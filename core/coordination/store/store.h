@@ -31,6 +31,11 @@ namespace quorate::store {
 // Keys and values are arbitrary bytes. A transaction must stay below 2 GiB.
 using State = std::map<std::string, std::string, std::less<>>;
 
+// A state with this key may lack what the cluster has done since: it comes from
+// a backup, or its log has lost changes. The value is empty only after a
+// restore. The framework deletes the key once it has caught up.
+inline constexpr absl::string_view kRestoredKey = "restored";
+
 // The entries whose key begins with `prefix`, in key order.
 std::ranges::subrange<State::const_iterator> WithPrefix(
     const State& state, absl::string_view prefix);

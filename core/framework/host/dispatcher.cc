@@ -99,13 +99,15 @@ void Dispatcher::Advance(uint64_t id) {
       return Fail(id, "The client has closed its side of the connection.");
     return StartRelay(id, *leader);
   }
-  if (left > io::Duration::zero()) return AdvanceAfter(id, left);
+  const bool lasts = !leader && delegate_->awaits_operator();
+  if (left > io::Duration::zero() && !lasts) return AdvanceAfter(id, left);
   const std::string problem = delegate_->election_problem();
   const std::string cause =
       leader ? pending.last_error
              : absl::StrCat("Could not determine the current leader",
                             problem.empty() ? "" : ": ", problem);
-  http::Response refusal = delegate_->Error(502, cause + ". Try again later.");
+  http::Response refusal =
+      delegate_->Error(502, cause + (lasts ? "." : ". Try again later."));
   // No leader has seen a change that fails here, so the client may send it to
   // another instance.
   refusal.headers.Set("X-Quorate-Not-Executed", "true");

@@ -34,6 +34,8 @@ class Dispatcher {
     virtual std::optional<store::Instance> other_leader() const = 0;
     // Why no leader is known. May be empty.
     virtual std::string election_problem() const = 0;
+    // Whether that problem lasts until an operator acts.
+    virtual bool awaits_operator() const = 0;
     virtual http::Response Error(int status,
                                  absl::string_view message) const = 0;
   };

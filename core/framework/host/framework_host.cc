@@ -27,6 +27,8 @@
 #include "core/log/log_node.h"
 #include "core/protocol/link/port.h"
 #include "core/protocol/monitoring/certificate_expiry.h"
+#include "core/protocol/witness/changes.h"
+#include "core/scheduler/witness_link.h"
 #include "core/security/auth/credentials.h"
 #include "core/security/auth/password_checks.h"
 #include "core/security/auth/perimeter/leader_hosts.h"
@@ -162,6 +164,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
       candidate_.log()->WatchMembers(
           std::bind_front(&auth::AuditLog::WriteMembers, &security_.audit()));
     }
+    if (candidate_.log() != nullptr) LinkWitnesses(*candidate_.log());
     ASSIGN_OR_RETURN(framework_, new_framework(environment_, host));
     server_.CheckHeads(std::bind_front(&Core::CheckHead, this));
     auto port = wire::OpenPort(
@@ -197,6 +200,22 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     }
     WarnWhileLeaderless();
     return absl::OkStatus();
+  }
+
+  void LinkWitnesses(log::LogNode& log) {
+    log.WatchChanges([this](const witness::Change& change) {
+      witness::Changes latest;
+      *latest.add_changes() = change;
+      witnesses_.latest = latest.SerializeAsString();
+      if (witnesses_.publish) witnesses_.publish();
+    });
+    witnesses_.check = [&log](const std::string& seen) {
+      return log.CheckWitness(witness::Parse(seen));
+    };
+  }
+
+  scheduler::WitnessLink* witnesses() {
+    return candidate_.log() == nullptr ? nullptr : &witnesses_;
   }
 
   // Ends the term while the host, which the framework refers to, is whole.
@@ -421,6 +440,11 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     return candidate_.other_leader();
   }
   std::string election_problem() const override { return candidate_.problem(); }
+  bool awaits_operator() const override {
+    return candidate_.log() != nullptr &&
+           candidate_.log()->status().need ==
+               log::LogStatus::Need::kMissingChanges;
+  }
   http::Response Error(int status, absl::string_view message) const override {
     return framework_->Error(status, message);
   }
@@ -628,6 +652,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   auth::PasswordChecks passwords_{environment_, security_.settings()};
   http::Server server_;
   SessionRelay sessions_{environment_};
+  scheduler::WitnessLink witnesses_;
   store::Candidate candidate_;
   Dispatcher dispatcher_;
   auth::LeaderHosts own_hosts_{environment_, security_, options_.master};
@@ -704,6 +729,10 @@ std::optional<std::string> FrameworkHost::leader_address() const {
 
 std::function<std::string()> FrameworkHost::MasterAuthorization() const {
   return [core = core_.get()] { return core->security().Authorization(); };
+}
+
+scheduler::WitnessLink* FrameworkHost::witnesses() const {
+  return core_->witnesses();
 }
 
 std::map<std::string, double> FrameworkHost::metrics() const {

@@ -28,6 +28,10 @@
 #include "core/security/rights/caller.h"
 #include "io/environment.h"
 
+namespace quorate::scheduler {
+struct WitnessLink;
+}
+
 namespace quorate::framework_host {
 
 // A GET of this path returns a backup file
@@ -114,6 +118,8 @@ class FrameworkHost {
 
   // For scheduler::DriverOptions::authorization. Valid as long as the host.
   std::function<std::string()> MasterAuthorization() const;
+  // For scheduler::DriverOptions::witnesses. Null with ZooKeeper.
+  scheduler::WitnessLink* witnesses() const;
 
   // Null before Start.
   Framework* framework() const;

@@ -21,6 +21,7 @@ using Replicas = std::map<std::string, log::LogStatusProto>;
 // An obstacle is reported when so many surveys in a row have found one.
 constexpr int kMaxSurveys = 8;
 constexpr int kMaxRecoveryRounds = 10;
+constexpr io::Duration kTimeForWitnesses = std::chrono::seconds(8);
 
 constexpr char kForceWarning[] =
     "Changes that only the lost masters have stored are given up: "
@@ -92,6 +93,18 @@ RecoveryStep ForcingStep(const std::string& name,
   return step;
 }
 
+std::string DescribeLoss(const std::string& name,
+                         const log::LogStatusProto& own,
+                         const Replicas& replicas) {
+  const bool is_whole =
+      CountVoters(replicas, own.config()) == own.config().members_size();
+  return absl::StrCat(
+      name, " was reverted to an earlier state: ", own.missing_changes(),
+      ". Those changes are given up, and tasks that this state lacks are "
+      "stopped. No volume is deleted",
+      is_whole ? "" : ". A master that is down may have them; start it first");
+}
+
 // Fails with Unavailable, since each obstacle may pass.
 absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
                                       const LogView& view,
@@ -147,6 +160,9 @@ absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
   } else if (own.leader_address().empty()) {
     return refuse("a majority runs, but has no leader (", own.explanation(),
                   "); see 'mesos status'");
+  } else if (own.has_missing_changes()) {
+    step.action = Action::kAccept;
+    step.description = DescribeLoss(name, own, replicas);
   }
   return step;
 }
@@ -225,6 +241,9 @@ absl::StatusOr<std::vector<RecoveryStep>> RecoverLogs(RecoveringHost& host,
       RETURN_IF_ERROR(host.Perform(step));
       taken.push_back(step);
     }
+    // Only now can the agents report what the other logs lack.
+    if (std::ranges::count(*steps, Action::kAccept, &RecoveryStep::action) > 0)
+      host.Pause(kTimeForWitnesses);
   }
   return absl::AbortedError(
       "the other masters came and went during the recovery; see 'mesos "

@@ -3,7 +3,8 @@
 // A log that has lost its majority goes on in a new generation, with this
 // host's replica as its only member. If another host has done that already,
 // this one sets its replica aside and joins. A replica that has given way goes
-// on in the same way, once its rival is gone. Every step follows from what the
+// on in the same way, once its rival is gone. A log that lacks changes goes on
+// without them. Every step follows from what the
 // replicas report, so an interrupted recovery can be repeated.
 
 #ifndef QUORATE_CORE_LOG_HOSTS_MAJORITY_RECOVERY_H_
@@ -25,6 +26,7 @@ struct RecoveryStep {
     kJoin,     // The log works, but this replica has no vote.
     kDiscard,  // This replica is of an earlier generation.
     kForce,    // The log has lost its majority.
+    kAccept,   // The log has a majority, but lacks changes.
   };
   std::string log;
   Action action = Action::kNone;
@@ -52,6 +54,7 @@ class RecoveringHost {
   virtual absl::StatusOr<std::vector<std::string>> LeadersOfAgents() = 0;
   // Fails unless the operator accepts the consequences.
   virtual absl::Status Confirm(const std::string& consequences) = 0;
+  // For kAccept, this sends AdminRequest.accept_loss to that log's leader.
   // For kForce and kDiscard, this stops the replica and starts it again.
   virtual absl::Status Perform(const RecoveryStep& step) = 0;
   virtual void Pause(io::Duration time) = 0;

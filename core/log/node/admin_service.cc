@@ -10,8 +10,8 @@ namespace quorate::log {
 AdminService::AdminService(const LogOptions& options, Outbox& outbox,
                            Bootstrap& bootstrap, const ProposerDriver& proposer,
                            MemberChanges& changes, AppendQueue& appends,
-                           const LeaderWatch& watch, Rivals& rivals,
-                           const StatusReporter& reporter)
+                           const LeaderWatch& watch, LossWatch& losses,
+                           Rivals& rivals, const StatusReporter& reporter)
     : options_(options),
       outbox_(outbox),
       bootstrap_(bootstrap),
@@ -19,6 +19,7 @@ AdminService::AdminService(const LogOptions& options, Outbox& outbox,
       changes_(changes),
       appends_(appends),
       watch_(watch),
+      losses_(losses),
       rivals_(rivals),
       reporter_(reporter) {}
 
@@ -57,6 +58,9 @@ void AdminService::OnRequest(const MemberId& from, AdminRequest* request) {
     if (position.ok()) appended.set_position(*position);
     Answer(from, id, position.status(), std::move(appended));
   };
+  if (request->has_accept_loss()) return losses_.AcceptLoss(answer);
+  if (const Explanation loss = reporter_.ExplainLoss(); !loss.why.empty())
+    return answer(absl::DataLossError(loss.why + "; " + loss.remedy));
   if (request->has_append())
     return appends_.Append(std::move(*request->mutable_append()), answer);
   if (request->has_record_move()) return appends_.MarkMove(answer);

@@ -12,6 +12,7 @@
 #include "core/log/node/append_queue.h"
 #include "core/log/node/bootstrap.h"
 #include "core/log/node/leader_watch.h"
+#include "core/log/node/loss_watch.h"
 #include "core/log/node/member_changes.h"
 #include "core/log/node/outbox.h"
 #include "core/log/node/proposer_driver.h"
@@ -25,7 +26,8 @@ class AdminService {
  public:
   AdminService(const LogOptions& options, Outbox& outbox, Bootstrap& bootstrap,
                const ProposerDriver& proposer, MemberChanges& changes,
-               AppendQueue& appends, const LeaderWatch& watch, Rivals& rivals,
+               AppendQueue& appends, const LeaderWatch& watch,
+               LossWatch& losses, Rivals& rivals,
                const StatusReporter& reporter);
 
   // Sends one AdminReply to `from`, now or when the request has finished. The
@@ -44,6 +46,7 @@ class AdminService {
   MemberChanges& changes_;
   AppendQueue& appends_;
   const LeaderWatch& watch_;
+  LossWatch& losses_;
   Rivals& rivals_;
   const StatusReporter& reporter_;
 };

@@ -29,7 +29,7 @@ AppendQueue::AppendQueue(const io::Clock& clock, const LogOptions& options,
 
 void AppendQueue::Append(std::string payload, LogNode::OnAppended done) {
   absl::Status rejection;
-  if (!proposer_.leading()) {
+  if (!proposer_.leading() || !applier_.missing().empty()) {
     rejection = NotLeadingError();
   } else if (payload.size() > replica_.max_entry_bytes()) {
     rejection = absl::InvalidArgumentError(
@@ -92,11 +92,31 @@ void AppendQueue::MarkCopy(LogNode::OnAppended done) {
                     .declaration = Declaration::kCopy});
 }
 
+void AppendQueue::MarkAccepted(const witness::Changes& lost,
+                               LogNode::OnAppended done) {
+  queue_.push_back({.type = TRUNCATE,
+                    .payload = "an operator accepted the loss of changes",
+                    .done = std::move(done),
+                    .changes = 1,
+                    .losses = std::make_unique<Usage>()});
+  *queue_.back().losses->mutable_accepted() = lost;
+}
+
+void AppendQueue::MarkMissing(const witness::Changes& missing,
+                              LogNode::OnAppended done) {
+  queue_.push_front({.type = TRUNCATE,
+                     .done = std::move(done),
+                     .losses = std::make_unique<Usage>()});
+  *queue_.front().losses->mutable_missing() = missing;
+}
+
 std::string AppendQueue::PayloadOf(const PendingAppend& truncation) const {
   Truncation payload;
   payload.set_to(truncation.to);
+  if (truncation.losses) *payload.mutable_usage() = *truncation.losses;
   if (truncation.changes == 0 && truncation.declaration == Declaration::kNone) {
-    if (options_.rivalry != LogOptions::Rivalry::kByLength)
+    if (!truncation.losses &&
+        options_.rivalry != LogOptions::Rivalry::kByLength)
       *payload.mutable_usage() = applier_.usage();
     return payload.SerializeAsString();
   }
@@ -104,6 +124,8 @@ std::string AppendQueue::PayloadOf(const PendingAppend& truncation) const {
       LastMark(applier_.usage());
   mark.set_position(applier_.applied());
   mark.set_process(replica_.boot_nonce());
+  mark.clear_term_ended_at();
+  if (truncation.losses) mark.set_accepted_at(mark.position());
   mark.set_changes(mark.changes() + truncation.changes);
   if (truncation.declaration == Declaration::kMove) {
     mark.set_moved_at(mark.position());

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -32,12 +33,15 @@ class AppendQueue {
   void Append(std::string payload, LogNode::OnAppended done);
   void Truncate(uint64_t to, LogNode::OnAppended done);
 
-  // These add the marks of usage.h. The last three require leadership, and the
-  // caller settles.
+  // These add the marks of usage.h. All but the first require leadership, and
+  // the caller settles.
   std::shared_ptr<void> BeginUserRequest(absl::string_view request);
   void MarkChange(std::string request, uint64_t count = 1);
   void MarkMove(LogNode::OnAppended done);
   void MarkCopy(LogNode::OnAppended done);
+  void MarkAccepted(const witness::Changes& lost, LogNode::OnAppended done);
+  // This goes before all waiting requests, and adds no mark.
+  void MarkMissing(const witness::Changes& missing, LogNode::OnAppended done);
 
   // Returns the number of requests that have not been proposed yet.
   size_t queued() const { return queue_.size(); }
@@ -71,6 +75,7 @@ class AppendQueue {
     uint64_t to = 0;
     uint64_t changes = 0;
     Declaration declaration = Declaration::kNone;
+    std::unique_ptr<Usage> losses = nullptr;  // Missing or accepted changes.
   };
 
   size_t max_batch_bytes() const;

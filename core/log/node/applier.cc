@@ -9,6 +9,7 @@
 
 #include "core/base/crc32c.h"
 #include "core/base/mutation.h"
+#include "core/log/paxos/missing_changes.h"
 #include "core/log/paxos/usage.h"
 
 namespace quorate::log {
@@ -105,7 +106,10 @@ void Applier::ApplyEntry(uint64_t position, const EntryProto& entry) {
   if (options_.observer != nullptr) {
     options_.observer->OnLearned(position, entry.SerializeAsString());
   }
-  if (entry.type() != APPEND) RecordUsage(entry, usage_);
+  if (entry.type() != APPEND) {
+    RecordUsage(position, entry, usage_);
+    missing_ = MissingChanges(usage_, replica_.identity().generation());
+  }
   switch (entry.type()) {
     case NOOP:
       break;
@@ -188,6 +192,7 @@ void Applier::AdoptBase(const Base& base) {
   configs_.clear();
   terms_.clear();
   usage_.Clear();
+  missing_.clear();
   configs_[base.config_position()] = base.config();
   applied_ = base.position();
   epoch_ = 0;  // The skipped entries may have begun another one.

@@ -59,6 +59,10 @@ class Applier {
   // Returns the position of the latest LEADER entry below applied(), or 0 while
   // that is unknown.
   uint64_t epoch() const { return epoch_; }
+  // The same, as the application sees it.
+  uint64_t RaisedEpoch() const {
+    return epoch_ == 0 ? 0 : epoch_ + usage_.epoch_offset();
+  }
 
   // These describe the configuration of the next position to apply. They
   // require an active replica.
@@ -79,6 +83,8 @@ class Applier {
   bool Contradicts(const LogMessage& message) const;
   // What the applied entries record.
   const Usage& usage() const { return usage_; }
+  // The result of MissingChanges for usage().
+  const std::vector<witness::Change>& missing() const { return missing_; }
   // Returns the base together with the configuration that applies there.
   Base BaseInForce() const;
 
@@ -108,6 +114,7 @@ class Applier {
   // The checksums of the latest LEADER entries, by position, without gaps.
   std::map<uint64_t, uint32_t> terms_;
   Usage usage_;
+  std::vector<witness::Change> missing_;
 };
 
 }  // namespace quorate::log

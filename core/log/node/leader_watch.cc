@@ -50,13 +50,14 @@ void LeaderWatch::OnLeading() {
   leader_address_ = options_.address.ToString();
 }
 
+// No application leads while the log lacks changes.
 void LeaderWatch::NotifyApplication() {
-  const absl::string_view address = LeaderAddress();
-  if (address == notified_address_ && applier_.epoch() == notified_epoch_) {
-    return;
-  }
+  const absl::string_view address =
+      applier_.missing().empty() ? LeaderAddress() : "";
+  const uint64_t epoch = applier_.RaisedEpoch();
+  if (address == notified_address_ && epoch == notified_epoch_) return;
   notified_address_ = std::string(address);
-  notified_epoch_ = applier_.epoch();
+  notified_epoch_ = epoch;
   application_->OnLeaderChanged(notified_address_, notified_epoch_);
 }
 

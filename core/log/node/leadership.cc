@@ -75,18 +75,23 @@ void Leadership::Campaign() {
   proposer_.Start();
 }
 
-void Leadership::BeginTermIfElected() {
-  if (!proposer_.ReadyToLead()) return;
+void Leadership::BeginTerm() {
   proposer_.MarkLeading();
-  const io::Instant now = clock_.Now();
-  const uint64_t epoch = Mutated(Bug::kEpochCounted)
-                             ? proposer_.elections()
-                             : *proposer_.machine().epoch();
   watch_.OnLeading();
   heartbeats_.Start();
-  changes_.Start(now, peer_table_);
-  LOG(INFO) << "leading the log in epoch " << epoch;
+  changes_.Start(clock_.Now(), peer_table_);
+  LOG(INFO) << "leading the log in epoch " << *proposer_.machine().epoch();
   heartbeats_.Send();
+}
+
+void Leadership::BeginTermIfElected() {
+  if (proposer_.ReadyToLead()) BeginTerm();
+  if (announced_ || !proposer_.leading() || !applier_.missing().empty()) return;
+  announced_ = true;
+  const uint64_t epoch =
+      Mutated(Bug::kEpochCounted)
+          ? proposer_.elections()
+          : *proposer_.machine().epoch() + applier_.usage().epoch_offset();
   if (options_.builtin_election) {
     application_->OnLeading(epoch);
   } else {
@@ -98,7 +103,7 @@ void Leadership::BeginTermIfElected() {
 void Leadership::StepDown(const absl::Status& reason) {
   if (!proposer_.running()) return;
   proposer_.NoteRound(proposer_.machine().highest_round());
-  const bool led = proposer_.leading();
+  const bool led = std::exchange(announced_, false);
   proposer_.Stop();
   FailRequests(absl::AbortedError("leadership of the log was lost; the entry "
                                   "may or may not be committed"),
@@ -151,6 +156,7 @@ void Leadership::AbandonStalledElection() {
 void Leadership::Resign() {
   candidate_timer_.Cancel();
   elect_done_ = nullptr;
+  announced_ = false;
   proposer_.Stop();
   watch_.OnLost();
   const absl::Status status = absl::AbortedError("leadership was given up");

@@ -49,7 +49,9 @@ class Leadership {
   // fails instead.
   void Campaign();
   // Begins the term if the election is won and its LEADER entry is applied.
+  // The application learns of the term only while the log lacks no change.
   void BeginTermIfElected();
+  bool announced() const { return announced_; }
   // Ends the election or the term, if there is one. An election that Elect
   // asked for is repeated after a random pause.
   void StepDown(const absl::Status& reason);
@@ -60,6 +62,7 @@ class Leadership {
   void AbandonStalledElection();
 
  private:
+  void BeginTerm();
   void FailRequests(const absl::Status& append_status,
                     const absl::Status& status);
 
@@ -78,6 +81,7 @@ class Leadership {
   LeaderWatch& watch_;
   const std::function<void()> settle_;
 
+  bool announced_ = false;  // The application knows that it leads.
   LogNode::OnElected elect_done_;
   io::Timer candidate_timer_;
 };

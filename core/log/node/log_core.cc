@@ -65,19 +65,20 @@ LogNode::Core::Core(io::Environment& environment, LogOptions options,
       leadership_(clock_, options_, *random_, application, replica_, applier_,
                   peer_table_, outbox_, proposer_, heartbeats_, changes_,
                   appends_, watch_, SettleCallback()),
+      losses_(replica_, applier_, proposer_, appends_, leadership_),
       acceptor_driver_(options_, replica_, applier_, peer_table_, outbox_,
                        catch_up_, watch_),
       gate_(clock_, options_, application, replica_, applier_, leadership_,
             SettleCallback()),
       rivals_(clock_, options_, replica_, applier_, peer_table_, hellos_,
-              proposer_, gate_),
+              proposer_, losses_, gate_),
       admission_(options_, replica_, applier_, peer_table_, outbox_, hellos_,
                  catch_up_, gate_),
       reporter_(clock_, options_, peers_, replica_, applier_, peer_table_,
                 catch_up_, bootstrap_, proposer_, changes_, appends_, watch_,
                 gate_, rivals_, admission_),
       admin_(options_, outbox_, bootstrap_, proposer_, changes_, appends_,
-             watch_, rivals_, reporter_) {}
+             watch_, losses_, rivals_, reporter_) {}
 
 LogNode::Core::~Core() = default;
 
@@ -96,6 +97,12 @@ wire::Handshake LogNode::Core::MyHandshake() const {
           .node_id = replica_.me(),
           .address = options_.address,
           .authenticator = authenticator_};
+}
+
+bool LogNode::Core::CheckWitness(const witness::Changes& seen) {
+  if (losses_.CheckWitness(seen)) return true;
+  Settle();
+  return false;
 }
 
 // Links between two clusters are refused, unless one side names none.
@@ -268,7 +275,8 @@ void LogNode::Core::Tick() {
     peers_.CloseRevokedLinks(*authenticator_, applier_.config());
   if (proposer_.RetryIfDue(now)) leadership_.AbandonStalledElection();
   heartbeats_.OnTick();
-  changes_.OnTick(now);
+  // The silent member that would be replaced may have the missing changes.
+  if (applier_.missing().empty()) changes_.OnTick(now);
   watch_.CheckLeader();
   CheckMajority();
   if (peer_table_.history().changed()) replica_.acceptor().RequestWrite();
@@ -440,6 +448,7 @@ void LogNode::Core::Settle() {
   if (!applier_.recovered() && applier_.Drained()) return OnRecovered();
   leadership_.StepDownIfSuperseded();
   leadership_.BeginTermIfElected();
+  losses_.Publish();
   AnswerAppends();
   ProposeQueued();
   replica_.Flush(peer_table_.history());

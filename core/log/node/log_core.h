@@ -33,6 +33,7 @@
 #include "core/log/node/leader_watch.h"
 #include "core/log/node/leadership.h"
 #include "core/log/node/local_replica.h"
+#include "core/log/node/loss_watch.h"
 #include "core/log/node/member_changes.h"
 #include "core/log/node/outbox.h"
 #include "core/log/node/peer_table.h"
@@ -67,6 +68,7 @@ class LogNode::Core final : private Peers::Listener,
   void WatchMajority(std::function<void(bool)> callback) {
     on_majority_ = std::move(callback);
   }
+  bool CheckWitness(const witness::Changes& seen);
   wire::Handshake MyHandshake() const;
 
   // Returns to the usual tick. Every event that ends in Settle does that.
@@ -80,6 +82,7 @@ class LogNode::Core final : private Peers::Listener,
   MemberChanges& changes() { return changes_; }
   AppendQueue& appends() { return appends_; }
   Leadership& leadership() { return leadership_; }
+  LossWatch& losses() { return losses_; }
   Rivals& rivals() { return rivals_; }
   const StatusReporter& reporter() const { return reporter_; }
 
@@ -142,6 +145,7 @@ class LogNode::Core final : private Peers::Listener,
   AppendQueue appends_;
   LeaderWatch watch_;
   Leadership leadership_;
+  LossWatch losses_;
   AcceptorDriver acceptor_driver_;
   VotingGate gate_;
   Rivals rivals_;

@@ -52,6 +52,12 @@ void LogNode::Append(std::string payload, OnAppended done) {
 std::shared_ptr<void> LogNode::BeginUserRequest(absl::string_view request) {
   return core_->appends().BeginUserRequest(request);
 }
+void LogNode::WatchChanges(OnChange callback) {
+  core_->losses().WatchChanges(std::move(callback));
+}
+bool LogNode::CheckWitness(const witness::Changes& seen) {
+  return core_->CheckWitness(seen);
+}
 void LogNode::DecideForHost(OnDispute on_dispute) {
   core_->rivals().DecideForHost(std::move(on_dispute));
 }

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/log/paxos/messages.h"
+#include "core/log/paxos/missing_changes.h"
 #include "core/log/paxos/usage.h"
 
 namespace quorate::log {
@@ -39,7 +40,8 @@ bool IsRemembered(Relation relation, const Claim& claim) {
 Rivals::Rivals(const io::Clock& clock, const LogOptions& options,
                const LocalReplica& replica, const Applier& applier,
                const PeerTable& peer_table, HelloSender& hellos,
-               const ProposerDriver& proposer, VotingGate& gate)
+               const ProposerDriver& proposer, LossWatch& losses,
+               VotingGate& gate)
     : clock_(clock),
       options_(options),
       replica_(replica),
@@ -47,6 +49,7 @@ Rivals::Rivals(const io::Clock& clock, const LogOptions& options,
       peer_table_(peer_table),
       hellos_(hellos),
       proposer_(proposer),
+      losses_(losses),
       gate_(gate) {}
 
 bool Rivals::ExpectsMore() const {
@@ -72,8 +75,9 @@ Standing Rivals::OwnStanding() const {
   standing.set_expects_more(ExpectsMore());
   standing.set_leads(proposer_.leading());
   standing.set_has_leader(
-      proposer_.leading() ||
-      (last_heartbeat_ && now - *last_heartbeat_ < kLeaderHeardWithin));
+      applier_.missing().empty() &&
+      (proposer_.leading() ||
+       (last_heartbeat_ && now - *last_heartbeat_ < kLeaderHeardWithin)));
   // The mere passing of time must not depose a rival that has taken writes.
   const io::Instant until = outranked_since_.value_or(now);
   const auto units = static_cast<uint64_t>(
@@ -91,18 +95,52 @@ Standing Rivals::OwnStanding() const {
 
 void Rivals::AddUsage(Standing& standing) const {
   if (options_.rivalry == LogOptions::Rivalry::kByLength) return;
-  Usage& own = *standing.add_usage() = applier_.usage();
-  // After a power cut, its latest entries are only votes.
-  if (standing.alone()) {
-    for (const auto& [position, slot] : replica_.acceptor().Unsettled()) {
-      if (position >= applier_.applied() && slot.entry)
-        RecordUsage(*slot.entry, own);
-    }
-  }
+  *standing.add_usage() = standing.alone() || has_chosen_votes_
+                              ? UsageWithVotes()
+                              : applier_.usage();
   standing.set_host_waits(clock_.Now() < host_waits_until_);
   if (!on_dispute_) return;
   standing.set_survey(survey_);
   standing.mutable_usage()->Add(usage_of_host_.begin(), usage_of_host_.end());
+}
+
+// After a power cut, the latest entries are only votes.
+Usage Rivals::UsageWithVotes() const {
+  Usage usage = applier_.usage();
+  for (const auto& [position, slot] : replica_.acceptor().Unsettled()) {
+    if (position >= applier_.applied() && slot.entry)
+      RecordUsage(position, *slot.entry, usage);
+  }
+  return usage;
+}
+
+// Catching up with that history would overwrite the only copy of a change.
+bool Rivals::HasVotedForMissing(const Standing& other) const {
+  if (other.usage().empty() || !other.usage(0).has_missing()) return false;
+  const uint32_t generation = replica_.identity().generation();
+  const Usage own = UsageWithVotes();
+  return std::ranges::any_of(MissingChanges(other.usage(0), generation),
+                             [&](const witness::Change& change) {
+                               return HasChange(own, generation, change);
+                             });
+}
+
+// A member that has come back with another history has seen its changes
+// committed. A copy of a member is no witness, because Judge deals with copies.
+void Rivals::HearWitness(const LogMessage& message) {
+  const Standing& standing = message.hello().standing();
+  if (standing.usage().empty() || standing.alone() || standing.has_leader() ||
+      message.hello().status() != ACTIVE || message.from() == replica_.me() ||
+      !applier_.Votes(message.from()) || !peer_table_.IsSilent(message.from()))
+    return;
+  const auto latest =
+      LatestChange(standing.usage(0), message.generation(), standing.length());
+  if (!latest) return;
+  witness::Changes seen;
+  witness::Change& change = *seen.add_changes() = *latest;
+  change.set_log_id(replica_.cluster_id());
+  change.set_witness("the member at " + message.hello().address());
+  losses_.CheckWitness(seen);
 }
 
 std::string Rivals::FormerAddress() const {
@@ -186,7 +224,10 @@ std::optional<Relation> Rivals::RelationOf(const LogMessage& message) {
   const bool follows_copy =
       first_led_ && !is_copy &&
       message.learned_upto() > applier_.AloneUpto().value_or(kMaxNumber);
-  if (forks_.contains(nonce) || follows_copy || applier_.Contradicts(message) ||
+  const bool has_missing = HasVotedForMissing(standing);
+  has_chosen_votes_ |= has_missing;
+  if (forks_.contains(nonce) || follows_copy || has_missing ||
+      applier_.Contradicts(message) ||
       std::ranges::count(standing.forks(), replica_.boot_nonce()) != 0) {
     if (forks_.size() < kMaxRivals || forks_.contains(nonce))
       forks_[nonce] = clock_.Now();
@@ -257,6 +298,7 @@ void Rivals::OnHello(std::optional<Relation> relation,
     if (!is_known) hellos_.Send();
   }
   if (relation || is_known) Rule();
+  if (relation == Relation::kFork && replica_.ready()) HearWitness(message);
 }
 
 void Rivals::OnTick() {

@@ -17,6 +17,7 @@
 #include "core/log/node/applier.h"
 #include "core/log/node/hello_sender.h"
 #include "core/log/node/local_replica.h"
+#include "core/log/node/loss_watch.h"
 #include "core/log/node/peer_table.h"
 #include "core/log/node/proposer_driver.h"
 #include "core/log/node/voting_gate.h"
@@ -30,7 +31,7 @@ class Rivals {
   Rivals(const io::Clock& clock, const LogOptions& options,
          const LocalReplica& replica, const Applier& applier,
          const PeerTable& peer_table, HelloSender& hellos,
-         const ProposerDriver& proposer, VotingGate& gate);
+         const ProposerDriver& proposer, LossWatch& losses, VotingGate& gate);
 
   // Sees each message of another replica first. Returns false if the caller
   // must drop it. Afterwards the replica may not be ready().
@@ -71,6 +72,9 @@ class Rivals {
 
   std::optional<Relation> RelationOf(const LogMessage& message);
   void AddUsage(Standing& standing) const;
+  Usage UsageWithVotes() const;
+  bool HasVotedForMissing(const Standing& other) const;
+  void HearWitness(const LogMessage& message);
   bool IsUnrelatedRestore(const LogMessage& message) const;
   bool IsOwn(const LogMessage& message) const;
   bool IsStaleCopy(const LogMessage& message) const;
@@ -89,6 +93,7 @@ class Rivals {
   const PeerTable& peer_table_;
   HelloSender& hellos_;
   const ProposerDriver& proposer_;
+  LossWatch& losses_;
   VotingGate& gate_;
 
   std::map<std::string, Rival> rivals_;  // By advertised address.
@@ -102,6 +107,8 @@ class Rivals {
   std::optional<io::Instant> last_heartbeat_;
   // Since when the replica has waited for an earlier generation.
   std::optional<io::Instant> waiting_since_;
+  // A witness has vouched for votes that this replica has not learned.
+  bool has_chosen_votes_ = false;
   bool waits_for_fork_ = false;
   bool holds_appends_ = false;
   io::Instant host_waits_until_ = io::Instant::min();

@@ -11,6 +11,8 @@
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
 #include "core/log/paxos/messages.h"
+#include "core/log/paxos/missing_changes.h"
+#include "core/log/paxos/usage.h"
 
 namespace quorate::log {
 namespace {
@@ -87,6 +89,9 @@ Explanation StatusReporter::Explain() const {
   if (!gate_.obstacle().why.empty() &&
       State() != LogStatus::State::kQuarantined)
     return gate_.obstacle();
+  if (!applier_.missing().empty() && !replica_.quarantined() &&
+      applier_.recovered() && ReachesVoters())
+    return ExplainLoss();
   switch (State()) {
     case LogStatus::State::kOpening:
       if (!replica_.disk().disk_full()) return {"opening the disk", ""};
@@ -94,9 +99,7 @@ Explanation StatusReporter::Explain() const {
     case LogStatus::State::kQuarantined:
       return {absl::StrCat("does not vote any more: ",
                            replica_.identity().reason()),
-              replica_.superseded() || applier_.Alone()
-                  ? SupersededRemedy(options_.directory)
-                  : ""};
+              QuarantineRemedy()};
     case LogStatus::State::kForming:
       return bootstrap_.Explain();
     case LogStatus::State::kJoining:
@@ -115,6 +118,38 @@ Explanation StatusReporter::Explain() const {
   return {std::move(why), MajorityRemedy()};
 }
 
+// The member that has brought missing changes back has no majority.
+std::string StatusReporter::QuarantineRemedy() const {
+  if (!replica_.superseded() && !applier_.Alone()) return "";
+  if (applier_.missing().empty() || applier_.Alone())
+    return SupersededRemedy(options_.directory);
+  return absl::StrCat("that member has the changes that this one lacks, so ",
+                      options_.quorum == 0
+                          ? "run 'mesos recover' on its host, and then on the "
+                            "other master hosts"
+                          : "stop all replicas, run 'mesos-log force' on that "
+                            "member, and start "
+                            "the others empty");
+}
+
+Explanation StatusReporter::ExplainLoss() const {
+  if (applier_.missing().empty()) return {};
+  return {
+      absl::StrCat("the log was reverted to an earlier state, so nothing is "
+                   "launched, killed or deleted: ",
+                   DescribeMissing(applier_.missing())),
+      absl::StrCat(applier_.Alone()
+                       ? "put the later disk back, if it exists"
+                       : "start every member that is down, because it may "
+                         "have those changes",
+                   "; to go on without them, run ",
+                   // Only the logs of `mesos init` declare no quorum.
+                   options_.quorum == 0
+                       ? "'mesos recover' on a master host"
+                       : absl::StrCat("'mesos-log accept-loss --server=",
+                                      options_.address.ToString(), "'"))};
+}
+
 // The result includes this replica, if it is a member.
 std::vector<MemberId> StatusReporter::LinkedMembers() const {
   std::vector<MemberId> members = applier_.members();
@@ -129,16 +164,29 @@ bool StatusReporter::ReachesMajority() const {
          WriteQuorum(applier_.config().members_size());
 }
 
+// A member keeps its link when it is quarantined, or has another history.
+bool StatusReporter::ReachesVoters() const {
+  const auto& facts = peer_table_.facts();
+  const size_t voters =
+      std::ranges::count_if(LinkedMembers(), [&](const MemberId& id) {
+        return id == replica_.me() || (!peer_table_.IsSilent(id) &&
+                                       facts.at(id).status != QUARANTINED);
+      });
+  return voters >= WriteQuorum(applier_.config().members_size());
+}
+
 // The result is empty if this replica reaches a majority of the members.
 std::string StatusReporter::MajorityRemedy() const {
   const size_t members = applier_.config().members_size();
-  if (ReachesMajority()) return "";
+  if (applier_.missing().empty() ? ReachesMajority() : ReachesVoters())
+    return "";
   return absl::StrCat(
       "start the members that do not run: ", WriteQuorum(members), " of ",
       members,
       " are needed; if their logs are lost, stop all replicas, run 'mesos-log "
-      "force' on the one that has learned the most, and start the others "
-      "empty");
+      "force' on the one that has learned the most",
+      rivals_.Needs().empty() ? "" : " and has not given way",
+      ", and start the others empty");
 }
 
 // Whether the members that run all declare a smaller log of just themselves.
@@ -274,13 +322,28 @@ LogStatus::Peer StatusReporter::Describe(const MemberId& id,
 }
 
 std::vector<std::string> LogNode::MetricNames() {
-  return {"log/appends",        "log/base",         "log/batches",
-          "log/checkpoints",    "log/damaged",      "log/damaged_found",
-          "log/disk_full",      "log/elections",    "log/ensemble_size",
-          "log/epoch",          "log/fetched",      "log/foreign_messages",
-          "log/leading",        "log/learned_upto", "log/members_changing",
-          "log/members_silent", "log/quarantined",  "log/quorum_mismatch",
-          "log/recovered",      "log/repaired",     "log/voting",
+  return {"log/appends",
+          "log/base",
+          "log/batches",
+          "log/checkpoints",
+          "log/damaged",
+          "log/damaged_found",
+          "log/disk_full",
+          "log/elections",
+          "log/ensemble_size",
+          "log/epoch",
+          "log/fetched",
+          "log/foreign_messages",
+          "log/leading",
+          "log/learned_upto",
+          "log/members_changing",
+          "log/members_silent",
+          "log/missing_changes",
+          "log/quarantined",
+          "log/quorum_mismatch",
+          "log/recovered",
+          "log/repaired",
+          "log/voting",
           "log/writes"};
 }
 
@@ -305,13 +368,15 @@ std::map<std::string, double> StatusReporter::Metrics() const {
   set("damaged_found", static_cast<double>(replica_.damaged_found()));
   set("elections", static_cast<double>(proposer_.elections()));
   set("ensemble_size", applier_.config().members_size());
-  set("epoch", static_cast<double>(applier_.epoch()));
+  set("epoch", static_cast<double>(applier_.RaisedEpoch()));
   set("fetched", static_cast<double>(catch_up_.fetched()));
   set("foreign_messages", static_cast<double>(admission_.foreign_messages()));
   set("leading", proposer_.leading());
   set("learned_upto", static_cast<double>(applier_.applied()));
   set("members_changing", changes_.changing());
   set("members_silent", static_cast<double>(silent));
+  set("missing_changes",
+      !applier_.missing().empty() && !replica_.quarantined());
   set("quarantined", replica_.quarantined());
   set("quorum_mismatch", changes_.QuorumMismatch());
   set("recovered", Recovered());
@@ -351,6 +416,8 @@ LogStatus StatusReporter::status() const {
   status.remedy = std::move(explanation.remedy);
   if (replica_.outdated()) {
     status.need = LogStatus::Need::kNewGeneration;
+  } else if (!status.remedy.empty() && status.remedy == ExplainLoss().remedy) {
+    status.need = LogStatus::Need::kMissingChanges;
   } else if (status.remedy == SupersededRemedy(options_.directory)) {
     status.need = LogStatus::Need::kOneHistory;
   } else if (!status.remedy.empty() && replica_.opened() && replica_.active() &&
@@ -377,10 +444,12 @@ LogStatus StatusReporter::status() const {
   if (!replica_.active()) return status;
   status.members = applier_.members();
   status.config_position = applier_.config_position();
-  status.epoch = applier_.epoch();
+  status.epoch = applier_.RaisedEpoch();
   status.leader_address = std::string(watch_.LeaderAddress());
   if (!status.leader_address.empty()) status.leader_id = watch_.leader();
   status.voting = gate_.Voting();
+  status.accepted_loss_at = LastMark(applier_.usage()).accepted_at();
+  status.epoch_offset = applier_.usage().epoch_offset();
   status.appends_on_full_disk = replica_.AppendsOnFullDisk();
   std::map<MemberId, PeerFacts> peers = peer_table_.facts();
   for (const Member& member : applier_.config().members()) {
@@ -420,6 +489,8 @@ LogStatusProto StatusReporter::StatusProto() const {
   proto.set_declared_quorum(options_.quorum);
   proto.set_incarnation(replica_.identity().incarnation());
   if (!replica_.active()) return proto;
+  if (!applier_.missing().empty())
+    proto.set_missing_changes(DescribeMissing(applier_.missing()));
   proto.set_epoch(view.epoch);
   proto.set_base(view.base);
   proto.set_learned_upto(view.learned_upto);

@@ -47,9 +47,13 @@ class StatusReporter {
   LogStatusProto StatusProto() const;
   // Whether an active replica has links to a majority of the members.
   bool ReachesMajority() const;
+  // The result is empty unless the log lacks changes.
+  Explanation ExplainLoss() const;
 
  private:
   LogStatus::State State() const;
+  std::string QuarantineRemedy() const;
+  bool ReachesVoters() const;
   Explanation Explain() const;
   std::string ExplainElecting() const;
   std::string ExplainFollowing() const;

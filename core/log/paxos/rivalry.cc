@@ -1,9 +1,12 @@
 #include "core/log/paxos/rivalry.h"
 
+#include <algorithm>
 #include <compare>
 #include <tuple>
 
+#include "core/log/paxos/missing_changes.h"
 #include "core/log/paxos/usage.h"
+#include "core/protocol/witness/changes.h"
 
 namespace quorate::log {
 namespace {
@@ -101,6 +104,20 @@ bool IsOnlyOneUsed(const Claim& claim, const Claim& other) {
   return IsUsed(claim, other) && !IsUsed(other, claim);
 }
 
+bool HasAllThatIsMissing(const Claim& claim, const Claim& other) {
+  if (!RecordsUse(claim) || !RecordsUse(other)) return false;
+  const Usage& usage = claim.standing.usage(0);
+  const auto missing =
+      MissingChanges(other.standing.usage(0), other.generation);
+  return !missing.empty() && MissingChanges(usage, claim.generation).empty() &&
+         std::ranges::all_of(missing, [&](const witness::Change& change) {
+           return witness::IsElection(change)
+                      ? claim.standing.length() + usage.epoch_offset() >
+                            change.mark()
+                      : HasChange(usage, claim.generation, change);
+         });
+}
+
 // Giving way is permanent, so a replica that has lost only waits while a fact
 // that it lacks could still favor it.
 Ruling Concede(const Claim& mine, const Claim& rival) {
@@ -146,6 +163,8 @@ Ruling JudgeSameLog(Relation relation, const Claim& mine, const Claim& rival) {
                ? Ruling::kQuarantine
                : Ruling::kGoOn;
   }
+  if (HasAllThatIsMissing(rival, mine) && !IsUsed(mine, rival))
+    return Ruling::kGiveWay;
   // A follower may lag, so only a leader knows the length of its history. Its
   // successors give way too, until no majority is left.
   const bool is_outranked =

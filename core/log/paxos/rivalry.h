@@ -5,7 +5,8 @@
 //
 // The history that people use goes on; usage.h records that. Length decides
 // only where the records are equal or missing. A declared copy never goes on
-// beside its original.
+// beside its original. A history that has stopped for missing changes gives way
+// to a member that has them, unless users have changed it too.
 //
 // Both replicas apply Judge to their own claim and the other's latest Hello.
 // Every field by which a replica gives way only grows while a process runs, and

@@ -26,7 +26,7 @@ void AddMark(uint64_t process, bool is_move, Usage& usage) {
   entry.set_type(TRUNCATE);
   entry.add_payload(truncation.SerializeAsString());
   EXPECT_FALSE(FreesSpace(entry));
-  RecordUsage(entry, usage);
+  RecordUsage(mark.position(), entry, usage);
 }
 
 // The words say what has happened on a host since the fork.

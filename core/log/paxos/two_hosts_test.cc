@@ -61,7 +61,7 @@ void Mark(Host& host, size_t log, Declared declared) {
   EntryProto entry;
   entry.set_type(TRUNCATE);
   entry.add_payload(truncation.SerializeAsString());
-  RecordUsage(entry, host.logs[log]);
+  RecordUsage(mark.position(), entry, host.logs[log]);
 }
 
 std::vector<Host> Successors(const Host& host) {

@@ -1,6 +1,7 @@
 #include "core/log/paxos/usage.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "core/protocol/witness/changes.h"
 
 namespace quorate::log {
 namespace {
@@ -70,7 +72,10 @@ const Usage& CounterpartOf(const Usage& usage, const Standing& other) {
 
 }  // namespace
 
-void RecordUsage(const EntryProto& entry, Usage& usage) {
+void RecordUsage(uint64_t position, const EntryProto& entry, Usage& usage) {
+  if (entry.type() == LEADER && !usage.marks().empty() &&
+      usage.marks(0).term_ended_at() <= usage.marks(0).position())
+    usage.mutable_marks(0)->set_term_ended_at(position);
   if (BallotProto ballot; entry.type() == LEADER &&
                           ballot.ParseFromString(entry.payload(1)) &&
                           ballot.has_boot_nonce())
@@ -81,6 +86,20 @@ void RecordUsage(const EntryProto& entry, Usage& usage) {
   MergeMarks(truncation.usage(), usage);
   for (const uint64_t process : truncation.usage().leaders())
     AddLeader(process, usage);
+  for (const auto& change : truncation.usage().missing().changes())
+    witness::Add(change, *usage.mutable_missing(), kMaxLosses);
+  const auto raise_epochs = [&](uint64_t offset) {
+    if (offset > usage.epoch_offset()) usage.set_epoch_offset(offset);
+  };
+  raise_epochs(truncation.usage().epoch_offset());
+  for (const auto& change : truncation.usage().accepted().changes()) {
+    if (witness::IsElection(change)) raise_epochs(change.mark());
+    witness::Add(change, *usage.mutable_accepted(), kMaxLosses);
+    auto& missing = *usage.mutable_missing()->mutable_changes();
+    missing.erase(std::remove_if(missing.begin(), missing.end(),
+                                 std::bind_front(witness::Covers, change)),
+                  missing.end());
+  }
 }
 
 const Mark& LastMark(const Usage& usage) {
@@ -91,9 +110,21 @@ bool IsUsage(const Usage& usage) {
   return usage.marks_size() <= kMaxMarks &&
          usage.log().size() <= kMaxRequestBytes &&
          usage.leaders_size() <= kMaxRecordedLeaders &&
+         usage.missing().changes_size() <= kMaxLosses &&
+         usage.accepted().changes_size() <= kMaxLosses &&
          std::ranges::all_of(usage.marks(), [](const Mark& mark) {
            return mark.request().size() <= kMaxRequestBytes;
          });
+}
+
+bool IsCutOff(const Mark& mark) {
+  return mark.term_ended_at() == mark.position() + 1;
+}
+
+// A record that has dropped a process still has all others but the named marks.
+bool KnowsAllMarksFrom(const Usage& usage, uint64_t position) {
+  return usage.marks_size() + kNamedMarks <= kMaxMarks ||
+         usage.marks().rbegin()->position() <= position;
 }
 
 // From its oldest mark on, a record has the last mark of every process.
@@ -132,6 +163,12 @@ bool HasLed(uint64_t boot_nonce, const Usage& usage) {
          std::ranges::count(usage.marks(), boot_nonce, &Mark::process) > 0;
 }
 
+std::string DescribeRequest(const std::string& request, int64_t time) {
+  return absl::CHexEscape(request).substr(0, kMaxRequestBytes) +
+         absl::FormatTime(" at %Y-%m-%dT%H:%M:%SZ", absl::FromUnixSeconds(time),
+                          absl::UTCTimeZone());
+}
+
 std::string DescribeOwnChanges(const Standing& own, const Standing& other) {
   if (own.usage().empty())
     return "it may have changes that the other lacks, and has not recorded "
@@ -155,10 +192,7 @@ std::string DescribeOwnChanges(const Standing& own, const Standing& other) {
   std::vector<std::string> latest;
   for (const auto& [time, request] : requests) {
     if (latest.size() == kNamedMarks) break;
-    latest.push_back(absl::CHexEscape(request).substr(0, kMaxRequestBytes) +
-                     absl::FormatTime(" at %Y-%m-%dT%H:%M:%SZ",
-                                      absl::FromUnixSeconds(time),
-                                      absl::UTCTimeZone()));
+    latest.push_back(DescribeRequest(request, time));
   }
   return absl::StrCat(
       is_certain ? "only it has " : "the other may lack its ", changes,

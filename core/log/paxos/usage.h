@@ -19,12 +19,19 @@ namespace quorate::log {
 inline constexpr int kMaxMarks = 48;
 inline constexpr int kMaxRecordedLeaders = 16;
 inline constexpr size_t kMaxRequestBytes = 80;
+// A history keeps this many missing changes, and as many accepted ones.
+inline constexpr int kMaxLosses = 32;
 
-// Adds what `entry` says about the use of its history.
-void RecordUsage(const EntryProto& entry, Usage& usage);
+// Adds what the entry at `position` says about the use of its history.
+void RecordUsage(uint64_t position, const EntryProto& entry, Usage& usage);
 // Returns an empty mark if there is none.
 const Usage::Mark& LastMark(const Usage& usage);
 bool IsUsage(const Usage& usage);
+// Whether the term has ended between the mark and the change behind it.
+bool IsCutOff(const Usage::Mark& mark);
+// Whether `usage` has the last mark of every process that has written one at
+// `position` or later.
+bool KnowsAllMarksFrom(const Usage& usage, uint64_t position);
 
 // Whether the history `other`, which is learned below `learned_upto`, provably
 // has another entry in the place of the last mark of `own`.
@@ -43,6 +50,8 @@ Use UseSinceFork(const Standing& own, const Standing& other);
 // Whether that process has led the history.
 bool HasLed(uint64_t boot_nonce, const Usage& usage);
 
+// Returns, for example, "PUT /v2/apps/db at 2026-01-01T00:00:00Z".
+std::string DescribeRequest(const std::string& request, int64_t time);
 // Says which changes would be lost with `own`, as in "only it has 2 changes by
 // users; the latest: ...". `other` is empty if nothing is known of it.
 std::string DescribeOwnChanges(const Standing& own, const Standing& other);

@@ -95,7 +95,8 @@ class Engine::Core final : public scheduler::Scheduler,
         driver(environment,
                {.master = location,
                 .framework = InfoToSubscribeWith(options, *state),
-                .authorization = options.authorization},
+                .authorization = options.authorization,
+                .witnesses = options.witnesses},
                this),
         calls(context, driver),
         killer(context, calls),
@@ -152,6 +153,7 @@ class Engine::Core final : public scheduler::Scheduler,
   void OnAgentsChanged() override {
     FollowHostChanges(context, tracker, reservations);
     coverage.OnAgentsChanged();
+    volume_survey.OnAgentsChanged();
   }
   void OnSuspectsChanged(bool any_returned) override {
     tracker.suspicions().ReassessSoon();

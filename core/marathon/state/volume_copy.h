@@ -76,6 +76,9 @@ struct UnrecordedVolumes {
   // The copies and reservations that became current during the search, and so
   // cannot be outdated. Not stored.
   std::set<std::string> chosen;
+  // Even without a search, a leader creates no named volume before it has heard
+  // each connected agent once. These are the ids of those that it has not.
+  std::set<std::string> unheard;
 };
 
 }  // namespace quorate::marathon

@@ -133,6 +133,13 @@ bool Agents::Authorize(AgentConnection& connection,
   if (allowed.ok())
     allowed =
         CheckReportedReservations(context_, connection, request, claimed_id);
+  const std::string& seen = request.has_register_agent()
+                                ? request.register_agent().seen_changes()
+                                : request.reregister_agent().seen_changes();
+  if (allowed.ok() && context_.on_witness &&
+      !context_.on_witness(info.hostname(), seen,
+                           request.reregister_agent().newest_term()))
+    allowed = absl::DataLossError("it has seen a change that the log lacks");
   if (allowed.ok()) return true;
   LOG(WARNING) << "closing the link of the agent at "
                << connection.address().ToString() << ": " << allowed.message();

@@ -103,7 +103,8 @@ class Agents : private AgentConnection::Handler, private AgentHealth::Delegate {
   void MarkUnreachable(const std::string& id,
                        const std::string& reason) override;
 
-  // Closes the link and returns false if the ACLs reject the agent.
+  // Closes the link and returns false if the ACLs reject the agent, or if this
+  // master lacks a change that the agent has seen.
   bool Authorize(AgentConnection& connection, const wire::AgentMessage& request,
                  const std::string& claimed_id);
   void OnRegisteredMessage(Agent& agent, wire::AgentMessage message);

@@ -465,10 +465,13 @@ void Leadership::OnLost(absl::string_view reason) {
   if (leadership_state_.phase == LeadershipState::Phase::kFollowing) return;
   EndTerm();
   // An only member that waits for another history would lead again after a
-  // restart, until it hears that one anew.
+  // restart, until it hears that one anew. A master whose log lacks changes
+  // stays in order to report them.
   const log::LogStatus log = registrar_.log().status();
-  const bool waits = log.members == std::vector{log.member_id} && !log.voting &&
-                     log.state != log::LogStatus::State::kQuarantined;
+  const bool waits =
+      log.need == log::LogStatus::Need::kMissingChanges ||
+      (log.members == std::vector{log.member_id} && !log.voting &&
+       log.state != log::LogStatus::State::kQuarantined);
   if (options_.on_lost_leadership == LostLeadership::kExit && !waits) {
     return environment_.Exit(io::kExitLostLeadership, reason);
   }

@@ -282,7 +282,8 @@ class Reporter {
           state == "missing" ? "it" : "they",
           " may well run, because masters find each other through ZooKeeper; "
           "solve that problem first");
-    } else if (state == "missing" && !HasLeader() && !MajorityIsHere()) {
+    } else if (state == "missing" && (log_.need == Need::kMissingChanges ||
+                                      (!HasLeader() && !MajorityIsHere()))) {
       problem->remedy = "start it, or check its network connection";
     } else if (state == "missing" && IsChanging()) {
       problem->remedy =
@@ -391,6 +392,10 @@ class Reporter {
   }
 
   void JudgeLeadership() {
+    if (log_.need == Need::kMissingChanges) {
+      return Add(Severity::kCritical, "missing changes", log_.explanation,
+                 log_.remedy, log_.need);
+    }
     switch (leadership_state_.phase) {
       case LeadershipState::Phase::kLeading:
         if (!report_.complete) {
@@ -562,7 +567,8 @@ class Reporter {
                        report_.voters - 1),
           "add one, or remove one: 'mesos-log members'");
     }
-    if (report_.complete && !log_.explanation.empty()) {
+    if (report_.complete && !log_.explanation.empty() &&
+        log_.need != Need::kMissingChanges) {
       Add(Severity::kNote, "log", log_.explanation,
           "none; if it persists, run 'mesos-log status'");
     }

@@ -36,8 +36,8 @@ problems::Entry FrameworkDown(const Framework& framework,
        .summary = name + " does not answer the leading master, so it starts "
                          "and replaces nothing",
        .remedy = absl::StrCat(
-           "start a majority of its instances, and read their logs; its tasks "
-           "are killed after ",
+           "start a majority of its instances; if they run, its row in 'mesos "
+           "status' has the cause and the remedy; its tasks are killed after ",
            flags::ValueToText(flags::Duration(FailoverTimeout(framework.info))),
            " without it, or when you retire it by posting frameworkId=", id,
            " to a master's /teardown"),

@@ -94,6 +94,13 @@ struct Context {
   // These two callbacks pass messages to ClusterNetwork. Either may be null.
   std::function<void(const Agent&, const std::string&)> on_network_report;
   std::function<void(const Framework&, const std::string&)> on_network_services;
+  // These two pass events to Witnesses, and may be null. The first returns
+  // false if the agent on that host has seen a change that this master's log
+  // lacks.
+  std::function<bool(const std::string& host, const std::string& changes,
+                     const wire::LeaderTerm& newest)>
+      on_witness;
+  std::function<void(Framework&)> on_subscribed;
   // The public addresses of the cluster's hosts, and --trusted_networks. May be
   // null.
   std::function<std::vector<std::string>()> trusted_networks;

@@ -70,6 +70,7 @@ void SendSubscribed(Context& context, Framework& framework) {
       std::chrono::duration<double>(kHeartbeatInterval).count());
   *subscribed.mutable_master_info() = context.info;
   Send(framework, event);
+  if (context.on_subscribed) context.on_subscribed(framework);
 }
 
 void SendUpdate(Framework& framework, TaskStatus status) {

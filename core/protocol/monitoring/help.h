@@ -33,6 +33,7 @@ inline constexpr MetricHelp kReplicaHelp[] = {
     {"log/members_changing",
      "1 while this leader plans or makes a change of the members."},
     {"log/members_silent", "Other members that have sent no message recently."},
+    {"log/missing_changes", "1 while the log lacks changes after a revert."},
     {"log/quarantined", "1 while this replica may not vote after data loss."},
     {"log/quorum_mismatch", "1 if --quorum does not match the membership."},
     {"log/recovered",

@@ -39,6 +39,7 @@ For a stopped replica, with --path:
 
 For a running log, with --server:
   members    list | add ID | remove ID | replace OLD NEW
+  accept-loss  let a reverted log go on without the changes that it lacks
   append-loop  append through the leader, and print each success
 
 Processes:
@@ -245,6 +246,9 @@ std::vector<Command> ServerCommands(const std::vector<std::string>& words) {
              s.Add(&f.bulk, "bulk", "Allow several changes in one step.");
            },
            [words](const Flags& f) { return RunMembers(f, words); }},
+          {"accept-loss",
+           "Lets a reverted log go on without the changes that it lacks",
+           AddServer, RunAcceptLoss},
           {"append-loop", "Appends through the leader",
            [](Flags& f, flags::FlagSet& s) {
              AddServer(f, s);

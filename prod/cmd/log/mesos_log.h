@@ -70,6 +70,7 @@ absl::StatusOr<std::vector<io::Endpoint>> Endpoints(const std::string& text);
 absl::Status RunOnlineStatus(const Flags& flags);
 absl::Status RunMembers(const Flags& flags,
                         const std::vector<std::string>& words);
+absl::Status RunAcceptLoss(const Flags& flags);
 absl::Status RunAppendLoop(const Flags& flags);
 
 // Commands that run replicas.

@@ -51,6 +51,10 @@ std::shared_ptr<const auth::Config> SecurityConfig(const Flags& flags) {
 
 namespace {
 
+absl::Status RefusalOf(const log::AdminReply& reply) {
+  return {static_cast<absl::StatusCode>(reply.code()), reply.message()};
+}
+
 class Asker {
  public:
   Asker(const Flags& flags, std::vector<io::Endpoint> servers)
@@ -100,6 +104,21 @@ class Asker {
     environment_.Run();
   }
 
+  [[noreturn]] void AcceptLoss() {
+    log::AdminRequest request;
+    request.set_accept_loss(true);
+    client_.Ask(std::move(request), [this](auto reply) {
+      if (!reply.ok()) return Finish(reply.status());
+      if (reply->code() != 0) return Finish(RefusalOf(*reply));
+      const bool accepted = reply->position() != 0;
+      Show(flags_, [&](JsonWriter& w) { w.Key("accepted").Bool(accepted); },
+           {accepted ? "The loss is accepted, and the log goes on."
+                     : "This log lacks no change."});
+      Finish(absl::OkStatus());
+    });
+    environment_.Run();
+  }
+
   [[noreturn]] void AppendLoop() {
     log::AdminRequest request;
     request.mutable_status();
@@ -116,10 +135,7 @@ class Asker {
   void Send(const log::AdminRequest& change) {
     client_.Ask(change, [this, change](auto reply) {
       if (!reply.ok()) return Finish(reply.status());
-      if (reply->code() != 0) {
-        return Finish(absl::Status(static_cast<absl::StatusCode>(reply->code()),
-                                   reply->message()));
-      }
+      if (reply->code() != 0) return Finish(RefusalOf(*reply));
       const bool removed = change.change_members().remove_size() > 0;
       Show(flags_, [](JsonWriter& w) { w.Key("done").Bool(true); },
            {removed ? "Done. Members that were removed may be stopped now."
@@ -133,8 +149,7 @@ class Asker {
     request.set_append(std::string(flags_.size, 'x'));
     client_.Ask(std::move(request), [this](auto reply) {
       if (!reply.ok()) return Finish(reply.status());
-      const absl::Status refusal(static_cast<absl::StatusCode>(reply->code()),
-                                 reply->message());
+      const absl::Status refusal = RefusalOf(*reply);
       // After any other one the next append may succeed.
       if (absl::IsPermissionDenied(refusal)) return Finish(refusal);
       if (reply->has_position()) {
@@ -241,6 +256,11 @@ absl::StatusOr<std::vector<io::Endpoint>> Servers(const Flags& flags) {
 absl::Status RunOnlineStatus(const Flags& flags) {
   ASSIGN_OR_RETURN(auto servers, Servers(flags));
   Asker(flags, std::move(servers)).Status();
+}
+
+absl::Status RunAcceptLoss(const Flags& flags) {
+  ASSIGN_OR_RETURN(auto servers, Servers(flags));
+  Asker(flags, std::move(servers)).AcceptLoss();
 }
 
 absl::Status RunAppendLoop(const Flags& flags) {

@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/hosts/calls.h"
+#include "core/log/hosts/loss_acceptance.h"
 #include "core/log/tool/offline.h"
 #include "core/security/auth/security.h"
 #include "io/status_macros.h"
@@ -77,6 +78,11 @@ class SimulatedRecovery final : public log_tool::RecoveringHost {
     if (step.action == RecoveryStep::Action::kJoin)
       return JoinMastersLog(host_,
                             {step.other_ips.begin(), step.other_ips.end()});
+    if (step.action == RecoveryStep::Action::kAccept) {
+      return host_.Run([&](Process& own, const JoinedHost::Done& done) {
+        return StartLogTool<log_tool::LossAcceptance>(own, host_.ip(), done);
+      });
+    }
     host_.master_is_stopped = true;
     if (Process* master = host_.process(JoinedHost::kMaster))
       master->Terminate();

@@ -89,7 +89,8 @@ void CheckEachMemberCanLead(World& world, LogCluster& log, io::Duration bound) {
                             kAnswer);
     };
     const bool serves =
-        world.RunUntil([&] { return log.Leaders() == std::vector{i}; }, bound) &&
+        world.RunUntil([&] { return log.Leaders() == std::vector{i}; },
+                       bound) &&
         AppendsWithin(world, log, {i}, kAnswer) && read();
     if (log.agreement().members() != members) return;
     if (!serves) {
@@ -154,8 +155,9 @@ void CheckDecisionsHaveLasted(World& world, LogCluster& log) {
     world.Fail(log.agreement().history().HostOf(id) +
                " is a member again, although the operator has removed it");
   }
-  if (!world.RunUntil([&] { return log.status(leader).base >= log.truncated(); },
-                      kAnswer)) {
+  if (!world.RunUntil(
+          [&] { return log.status(leader).base >= log.truncated(); },
+          kAnswer)) {
     world.FailStuck(absl::StrCat("replica", leader, " keeps the entries below ",
                                  log.truncated(), ", which were truncated"));
   }

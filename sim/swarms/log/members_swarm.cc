@@ -8,7 +8,8 @@
 // * a member needs no join token, and one from a backup is quarantined;
 // * after each step, every replica reports the truth (status_checks.h).
 //
-// With the knob `mistakes`, a run is that of mistakes.h instead.
+// With the knob `reverts` or `mistakes`, a run is that of reverts.h or
+// mistakes.h instead.
 
 #include "sim/swarms/log/members_swarm.h"
 
@@ -27,6 +28,7 @@
 #include "sim/cluster/log/log_laws.h"
 #include "sim/swarms/log/log_console.h"
 #include "sim/swarms/log/mistakes.h"
+#include "sim/swarms/log/reverts.h"
 #include "sim/swarms/log/status_checks.h"
 
 namespace quorate::sim {
@@ -545,10 +547,15 @@ Plan DrawMembersPlan(uint64_t seed) {
   plan.Add({"founded", Plan::Kind::kOption, founded, 0, 1});
   plan.Add({"host-decides", Plan::Kind::kOption, random->Below(2), 0, 1});
   plan.Add({"interference", Plan::Kind::kOption, random->Below(2), 0, 1});
+  const uint64_t reverts = random->Below(4) == 0 ? 2 + random->Below(12) : 0;
+  plan.Add({"reverts", Plan::Kind::kStrength, reverts, 0, 50});
   return plan;
 }
 
 void RunMembersSwarm(World& world, const Plan& plan) {
+  if (const uint64_t reverts = plan.at("reverts"); reverts > 0)
+    return RevertDisks(world, 2 * static_cast<int>(plan.at("quorum")) - 1,
+                       reverts, plan.at("truncations") != 0);
   if (const uint64_t mistakes = plan.at("mistakes"); mistakes > 0)
     return MakeMistakes(world, *world.NewRandom("mistakes"), mistakes,
                         {.truncates = plan.at("truncations") != 0,

@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/log/hosts/loss_acceptance.h"
 #include "core/log/paxos/messages.h"
 #include "core/log/tool/offline.h"
 #include "core/protocol/link/port.h"
@@ -41,7 +42,7 @@ class OperatedLog::Replica final : public Program,
  public:
   Replica(io::Environment& environment, const log::LogOptions& options,
           const std::vector<io::Endpoint>& peers)
-      : node(environment, options, this) {
+      : node(environment, options, this), environment_(environment) {
     port_ =
         wire::OpenPort(
             environment.clock(), environment.network(), options.address,
@@ -66,6 +67,13 @@ class OperatedLog::Replica final : public Program,
                 });
   }
 
+  void AcceptLoss(const io::Endpoint& server) {
+    acceptance_.emplace(environment_, log_tool::HostLog{"the log", server.port},
+                        server.ip, [](const absl::Status& status) {
+                          LOG(INFO) << "accept-loss ends with " << status;
+                        });
+  }
+
   std::vector<uint64_t> payloads;
   log::LogNode node;
 
@@ -88,6 +96,8 @@ class OperatedLog::Replica final : public Program,
   void OnBase(uint64_t) override { payloads.clear(); }
   void OnLostLeadership(const absl::Status&) override {}
 
+  io::Environment& environment_;
+  std::optional<log_tool::LossAcceptance> acceptance_;
   uint64_t truncated_at_ = 0;
   std::unique_ptr<wire::Port> port_;
 };
@@ -122,11 +132,13 @@ void OperatedLog::WriteEverywhere() {
     log::LogNode& node = replica(i)->node;
     sites_[i].process->Run([this, i, &node, payload = next_payload_++] {
       if (truncates_) replica(i)->SnapshotAndTruncate();
+      if (!may_write(node)) return;
       const auto request = node.BeginUserRequest("a write");
       node.Append(absl::StrCat(payload), [=, this, &node](const auto& at) {
         if (!at.ok()) return;
         writes_.push_back(
             {i, node.MyHandshake().cluster_id, payload, world_.now()});
+        on_write(writes_.back());
       });
     });
   }
@@ -167,9 +179,12 @@ void OperatedLog::Start(int i, Flags flags) {
   std::vector<io::Endpoint> peers;
   for (const int peer : flags.peers) peers.push_back(address(peer));
   site.flags = std::move(flags);
+  if (!site.host->has_power()) site.host->Boot();
   site.process =
-      &site.host->Start(site.host->name(), [=](io::Environment& process) {
-        return std::make_unique<Replica>(process, options, peers);
+      &site.host->Start(site.host->name(), [=, this](io::Environment& process) {
+        auto replica = std::make_unique<Replica>(process, options, peers);
+        replica->node.WatchChanges(on_change);
+        return replica;
       });
   site.process->on_ended = [this, i](const Process::Ended& ended) {
     if (!ended.killed)
@@ -193,6 +208,16 @@ void OperatedLog::Stop(int i) {
   if (!up(i)) return;
   Tell(i, "is stopped");
   sites_[i].process->Kill();
+}
+
+void OperatedLog::LosePower(int i) {
+  Tell(i, "loses power");
+  if (sites_[i].host->has_power()) sites_[i].host->LosePower();
+}
+
+void OperatedLog::AcceptLoss(int i) {
+  Tell(i, "is told to accept its loss");
+  sites_[i].process->Run([this, i] { replica(i)->AcceptLoss(address(i)); });
 }
 
 void OperatedLog::Wipe(int i) {
@@ -280,7 +305,8 @@ std::set<int> OperatedLog::Writers() const {
 }
 
 bool OperatedLog::Holds(int i, uint64_t payload) const {
-  return replica(i) && std::ranges::count(replica(i)->payloads, payload) != 0;
+  return replica(i) &&
+         std::ranges::binary_search(replica(i)->payloads, payload);
 }
 
 bool OperatedLog::Follows(int i, int leader) const {
@@ -329,12 +355,16 @@ void OperatedLog::CheckStatus(int i, bool writes) {
   }
 }
 
-void OperatedLog::Check() {
+void OperatedLog::Settle() {
   network_.ClearAllFaults();
   // An extra fault may cut a link as the wait begins.
   world_.After(std::chrono::milliseconds(1), "all links work",
                [this] { network_.ClearAllFaults(); });
   world_.RunFor(kSettlingTime);
+}
+
+void OperatedLog::Check() {
+  Settle();
   const std::set<int> writers = Writers();
   for (int i = 0; i < kHosts && !world_.failure(); ++i) {
     for (const int j : writers) {

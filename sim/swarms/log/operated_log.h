@@ -13,6 +13,7 @@
 #define QUORATE_SIM_SWARMS_LOG_OPERATED_LOG_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -55,6 +56,7 @@ class OperatedLog {
   // Each of these stops the replica on host `i` first, if it runs.
   void Start(int i, Flags flags);
   void Stop(int i);
+  void LosePower(int i);
   void Wipe(int i);
   void Revert(int i, const FileSystem::NodePtr& snapshot);
   // `mesos-log force`, `backup` and `restore`. They return false, or null, if
@@ -70,6 +72,15 @@ class OperatedLog {
   // The client stops writing to that host.
   void Neglect(int i) { sites_[i].is_neglected = true; }
 
+  // Runs `mesos-log accept-loss` against that replica.
+  void AcceptLoss(int i);
+
+  // A witness is told of each leader's changes, and sees each replica before
+  // the client writes to it. `on_write` is called with each acknowledgement.
+  log::LogNode::OnChange on_change = [](const auto&) {};
+  std::function<bool(log::LogNode&)> may_write = [](auto&) { return true; };
+  std::function<void(const Write&)> on_write = [](const auto&) {};
+
   // From their next starts, the replicas leave disputes to their hosts, as
   // those of Marathon and Chronos do.
   void LetHostsDecide() { hosts_decide_ = true; }
@@ -78,8 +89,10 @@ class OperatedLog {
 
   // Fails the run, and reports the replicas and the operator's steps.
   void Fail(const std::string& cause);
-  // Heals the network, lets the replicas settle, and fails the run if two
-  // histories take writes, a replica mixes two, or a status is untrue.
+  // Heals the network, and lets the replicas settle.
+  void Settle();
+  // Settles, and fails the run if two histories take writes, a replica mixes
+  // two, or a status is untrue.
   void Check();
 
   bool up(int i) const;
@@ -88,6 +101,7 @@ class OperatedLog {
   // The hosts that have acknowledged a write in the last second.
   std::set<int> Writers() const;
   const std::vector<Write>& writes() const { return writes_; }
+  uint64_t next_payload() const { return next_payload_; }
   bool Holds(int i, uint64_t payload) const;
   // Whether `i` has the leader's entries, but for the latest.
   bool Follows(int i, int leader) const;

@@ -101,6 +101,7 @@ struct Standby final : framework_host::Dispatcher::Delegate {
     return leader;
   }
   std::string election_problem() const override { return ""; }
+  bool awaits_operator() const override { return false; }
   http::Response Error(int status, absl::string_view text) const override {
     return http::Response::Text(status, text);
   }

@@ -4,6 +4,7 @@
 #include "core/chronos/chronos.h"
 #include "core/coordination/registry/registry_backup.h"
 #include "core/framework/host/transfer.h"
+#include "core/log/hosts/loss_acceptance.h"
 #include "core/marathon/state/storage/keys.h"
 #include "io/status_macros.h"
 
@@ -29,6 +30,15 @@ bool LogServer::leads() const {
              : static_cast<FrameworkHostNode*>(node)->leader() != nullptr;
 }
 
+bool LogServer::ReportsLoss() const {
+  if (!node->running()) return false;
+  const auto metrics =
+      part == backup::kMastersPart
+          ? static_cast<MasterNode*>(node)->role()->log_metrics()
+          : static_cast<FrameworkHostNode*>(node)->shell()->metrics();
+  return metrics.at("log/missing_changes") != 0;
+}
+
 ProcessDisk LogServer::Disk() const {
   return {node->files(), [](io::Duration) { return absl::OkStatus(); },
           [] { return io::WallTime(); }};
@@ -38,6 +48,22 @@ MasterHost MasterHostOf(Product& product, size_t index) {
   return {ServerOf(*product.cluster.masters()[index]),
           ServerOf(*product.marathon.instances()[index]),
           ServerOf(*product.chronos.instances()[index])};
+}
+
+Snapshots::Snapshots(Product& product) {
+  for (size_t i = 0; i < product.cluster.masters().size(); ++i) {
+    for (const LogServer& server : MasterHostOf(product, i))
+      disks_[server.node->name()] =
+          FileSystem::Copy(*server.node->files().root());
+  }
+}
+
+void Snapshots::Revert(const LogServer& server) const {
+  Node& node = *server.node;
+  node.Kill();
+  node.files().Replace(FileSystem::Copy(*disks_.at(node.name())));
+  node.world().Took(Fault::kDiskRolledBack, node.name());
+  node.Restart();
 }
 
 SpareHost::SpareHost(World& world, Product& product, int number)
@@ -123,6 +149,14 @@ absl::Status RunTool(Host& host,
                         std::chrono::minutes(3));
   process.Terminate();
   return result;
+}
+
+absl::Status AcceptLoss(const LogServer& server) {
+  return RunTool(*server.node, [&](io::Environment& own, const ToolDone& done) {
+    return std::make_shared<log_tool::LossAcceptance>(
+        own, log_tool::HostLog{server.part, server.address.port},
+        server.address.ip, done);
+  });
 }
 
 absl::Status Unpack(const backup::Parts& parts, const LogServer& server,

@@ -4,6 +4,7 @@
 #define QUORATE_SIM_USER_MODEL_MASTER_HOST_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -17,6 +18,8 @@ namespace quorate::sim::stack::model {
 // A master, a Marathon or a Chronos.
 struct LogServer {
   bool leads() const;
+  // Whether its log waits for changes that it lacks.
+  bool ReportsLoss() const;
   std::string log_directory() const { return work_dir + "/replicated_log"; }
   // Access to its files in which no time passes.
   ProcessDisk Disk() const;
@@ -29,6 +32,17 @@ struct LogServer {
 // The master comes first, and then Marathon and Chronos.
 using MasterHost = std::vector<LogServer>;
 MasterHost MasterHostOf(Product& product, size_t index);
+
+// The disks of all masters, Marathons and Chronoses at one moment.
+class Snapshots {
+ public:
+  explicit Snapshots(Product& product);
+  // Restarts the server on its disk of that moment.
+  void Revert(const LogServer& server) const;
+
+ private:
+  std::map<std::string, FileSystem::NodePtr> disks_;  // By the node's name.
+};
 
 // A further machine with the programs and flags of the first master host. It
 // has no agent, and the cluster's checkers do not watch it. It starts switched
@@ -57,6 +71,9 @@ using ToolDone = std::function<void(const absl::Status&)>;
 absl::Status RunTool(Host& host,
                      const std::function<std::shared_ptr<void>(
                          io::Environment&, const ToolDone& done)>& start);
+
+// As `mesos recover` does for a log that lacks changes.
+absl::Status AcceptLoss(const LogServer& server);
 
 // Writes the server's part of a backup as a log beside its present one.
 absl::Status Unpack(const backup::Parts& parts, const LogServer& server,

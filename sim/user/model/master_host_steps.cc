@@ -122,25 +122,17 @@ void MayMoveVolume(Model& m, Facts facts) {
 // The frameworks, and perhaps the masters, lose all their disks. They return to
 // a backup, which may name the former copy of a volume.
 bool RestoreCluster(Model& m) {
-  // A restored cluster would ask which copy's backups it continues.
-  if (!HasLogs(m) || !m.is_authorized() || m.has_former_server ||
-      m.data.has_rival)
-    return false;
-  // A persistent volume that is newer than the backup needs `mesos migrate`,
-  // which the terminal lacks.
-  if (m.projects.back().is_group &&
-      (FactsOf(m, m.projects.back()) & kTransfer) != 0)
-    return false;
+  if (!MayGoBack(m)) return false;
   const io::Instant began = m.now();
-  const Facts facts = FactsOfAll(m);
-  const auto commits = m.followed.releases;
-  const bool is_deployed = !commits.empty() && !m.followed.unsettled_since;
+  const Moment moment = MomentOf(m);
+  const bool is_deployed =
+      !moment.commits.empty() && !m.followed.unsettled_since;
   const bool meets_original = !m.stack.faults.active() && m.checks.is_calm() &&
                               !m.stack.faults.lasting() &&
                               m.HasVariant("floating address", 30) &&
                               SetFloatingAddress(m);
   const auto parts = ReadBackup(m, cli::RestoreKind::kAgentsAlive);
-  MayMoveVolume(m, facts);
+  MayMoveVolume(m, moment.facts);
   ReleaseLastingFault(m);
   const bool had_faults = m.stack.faults.active();
   m.stack.faults.End();
@@ -154,21 +146,9 @@ bool RestoreCluster(Model& m) {
   m.checks.WhenCalm("a backup of the cluster can be restored", began,
                     status.ok(), status.message());
   if (!status.ok()) return true;
-  // The restored Chronos knows no run that has started since its backup.
-  m.stack.product.cluster.checks().one_writer().subject_of = nullptr;
   m.Note(with_masters ? "all three logs are restored"
                       : "Marathon and Chronos are restored");
-  // The work that was under way is done again.
-  for (Project& project : m.projects) {
-    if (facts != 0) m.Disturb(project);
-  }
-  for (const auto& [number, former] : commits) {
-    Followed::Release& release = m.followed.releases.at(number);
-    release.requests += release.migrations.size() - former.migrations.size();
-  }
-  m.shown_events.clear();
-  m.awaits_volume_lists = true;
-  m.data.has_former_copy = true;
+  GoBackTo(m, moment);
   if (is_deployed && m.HasVariant("later commit", 60)) PushAfterBackup(m);
   if (meets_original) StartOriginalsBalancer(m);
   StartRestored(m, with_masters);
@@ -508,6 +488,34 @@ bool ReplaceMaster(Model& m) {
 }
 
 }  // namespace
+
+bool MayGoBack(Model& m) {
+  // A restored cluster would ask which copy's backups it continues.
+  if (!HasLogs(m) || !m.is_authorized() || m.has_former_server ||
+      m.data.has_rival)
+    return false;
+  // A persistent volume that is newer than the backup needs `mesos migrate`,
+  // which the terminal lacks.
+  return !m.projects.back().is_group ||
+         (FactsOf(m, m.projects.back()) & kTransfer) == 0;
+}
+
+Moment MomentOf(Model& m) { return {FactsOfAll(m), m.followed.releases}; }
+
+void GoBackTo(Model& m, const Moment& moment) {
+  // Chronos knows no run that has started since.
+  m.stack.product.cluster.checks().one_writer().subject_of = nullptr;
+  for (Project& project : m.projects) {
+    if (moment.facts != 0) m.Disturb(project);
+  }
+  for (const auto& [number, former] : moment.commits) {
+    Followed::Release& release = m.followed.releases.at(number);
+    release.requests += release.migrations.size() - former.migrations.size();
+  }
+  m.shown_events.clear();
+  m.awaits_volume_lists = true;
+  m.data.has_former_copy = true;
+}
 
 std::vector<Step> MasterHostSteps() {
   return {{"step-restore-cluster", 1, RestoreCluster},

@@ -37,10 +37,21 @@ std::vector<Step> JobSteps();
 std::vector<Step> FaultSteps();
 std::vector<Step> HostSteps();
 std::vector<Step> MasterHostSteps();
+std::vector<Step> RevertSteps();
 std::vector<Step> UserSteps();
 std::vector<Step> AdminSteps();
 std::vector<Step> MistakeSteps();
 std::vector<Step> ZooKeeperSteps();
+
+// A restore and a revert take Marathon and Chronos back to an earlier moment.
+struct Moment {
+  Facts facts;
+  decltype(Followed::releases) commits;
+};
+bool MayGoBack(Model& m);
+Moment MomentOf(Model& m);
+// Tells the model that the work of that moment may be done again.
+void GoBackTo(Model& m, const Moment& moment);
 
 // Lets steps-skip-days pass after the last audit.
 void SkipDays(Model& m);

@@ -16,6 +16,10 @@ namespace quorate::io {
 class Network;
 }
 
+namespace quorate::scheduler {
+struct WitnessLink;
+}
+
 namespace quorate::marathon {
 
 struct EngineOptions {
@@ -50,8 +54,9 @@ struct EngineOptions {
   // Makes the connections of HTTPS checks, and outlives the engine. If it is
   // null, those checks fail.
   io::Network* tls_network = nullptr;
-  // As in scheduler::DriverOptions.
+  // These two are as in scheduler::DriverOptions.
   std::function<std::string()> authorization = nullptr;
+  scheduler::WitnessLink* witnesses = nullptr;
 
   // Whether to replace the instances of an agent that the master suspects,
   // without waiting until it is unreachable.

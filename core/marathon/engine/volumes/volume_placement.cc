@@ -56,8 +56,9 @@ std::string NamedObstacle(const State& state, const std::string& name) {
                         problems::Advice(problems::Remedy::kShowVolume, name),
                         ")");
   }
-  const std::string search = SearchObstacle(state);
-  return search.empty() ? VolumeLimit(state, name) : search;
+  std::string obstacle = SearchObstacle(state);
+  if (obstacle.empty()) obstacle = UnheardObstacle(state);
+  return obstacle.empty() ? VolumeLimit(state, name) : obstacle;
 }
 
 bool LacksOwnHost(const State& state, const RunSpec& spec, int index) {
@@ -148,6 +149,15 @@ std::vector<std::string> UnrecordedOf(const State& state,
       ids.push_back(id);
   }
   return ids;
+}
+
+std::string UnheardObstacle(const State& state) {
+  const std::set<std::string>& unheard = state.unrecorded.unheard;
+  if (state.agents.detailed() && unheard.empty()) return "";
+  return absl::StrCat(
+      "Marathon creates no volume before each connected agent has said which "
+      "volumes it has; it waits for ",
+      unheard.empty() ? "the master" : state.agents.NameOf(*unheard.begin()));
 }
 
 std::string VolumeLimit(const State& state, const std::string& name) {

@@ -19,6 +19,9 @@ namespace quorate::marathon {
 std::vector<std::string> UnrecordedOf(const State& state,
                                       const std::string& spec_id);
 
+// Why no named volume may be created yet in this term, or empty.
+std::string UnheardObstacle(const State& state);
+
 // Why the top-level group of `name` cannot have another volume, or empty.
 std::string VolumeLimit(const State& state, const std::string& name);
 

@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/definitions/spec/named_mounts.h"
 #include "core/marathon/engine/agents/offer_demand.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/protocol/volumes/channel.h"
@@ -39,6 +40,40 @@ void VolumeSurvey::OnSubscribed() {
   next_poll_ =
       context_.clock.RunAfter(kDiskPollInterval, [this] { PollResidents(); });
   if (context_.state.unrecorded.searching) Search();
+}
+
+// A question is repeated only while it holds up a launch, because an agent of
+// another implementation never answers.
+void VolumeSurvey::OnAgentsChanged() {
+  std::set<std::string>& unheard = context_.state.unrecorded.unheard;
+  const io::Instant now = context_.clock.Now();
+  std::set<std::string> asked = std::exchange(unheard, {});
+  if (!asked.empty() && now >= ask_unheard_at_ &&
+      !RolesThatAwaitVolumes().empty())
+    asked.clear();
+  for (const auto& [id, known] : context_.state.agents.all()) {
+    if (!known.listed || heard_in_term_.contains(id)) continue;
+    unheard.insert(unheard.end(), id);
+    if (asked.contains(id)) continue;
+    calls_.Send(volumes::CallOf(id, {}));
+    ask_unheard_at_ = now + kSearchInterval;
+  }
+  ReviveIfAllAreHeard();
+}
+
+std::set<std::string> VolumeSurvey::RolesThatAwaitVolumes() const {
+  std::set<std::string> roles;
+  for (const auto& [id, workload] : context_.state.workloads) {
+    if (workload.queue && !NamedVolumesOf(*workload.queue->spec, 1).empty())
+      roles.insert(workload.queue->spec->role);
+  }
+  return roles;
+}
+
+void VolumeSurvey::ReviveIfAllAreHeard() {
+  const bool has_heard_all = UnheardObstacle(context_.state).empty();
+  if (std::exchange(has_heard_all_, has_heard_all) || !has_heard_all) return;
+  for (const std::string& role : RolesThatAwaitVolumes()) demand_.Revive(role);
 }
 
 // NamedVolumes polls its own agents. Each report says if the disk is filling.
@@ -78,6 +113,8 @@ void VolumeSurvey::OnReport(const std::string& id,
   named_.OnReport(agent, report);
   if (context_.state.unrecorded.searching) OnResidents(*agent, report);
   heard_.insert(id);
+  heard_in_term_.insert(id);
+  if (context_.state.unrecorded.unheard.erase(id) > 0) ReviveIfAllAreHeard();
   if (awaited_.erase(id) > 0) UpdateSearch();
   if (report.has_disk_bytes() &&
       measurements_[id].due + kDiskPollInterval <= context_.clock.Now())

@@ -1,7 +1,8 @@
 // Asks the agents which volumes they have, and how full these are.
 //
-// It asks all agents after a restore from a backup (see UnrecordedVolumes), and
-// while a named volume is missing, whose agent may have a new id.
+// It asks each connected agent once in each term. It asks all agents after a
+// restore from a backup (see UnrecordedVolumes), and while a named volume is
+// missing, whose agent may have a new id.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_VOLUMES_VOLUME_SURVEY_H_
 #define QUORATE_CORE_MARATHON_ENGINE_VOLUMES_VOLUME_SURVEY_H_
@@ -32,6 +33,7 @@ class VolumeSurvey {
                OfferDemand& demand, NamedVolumes& named);
 
   void OnSubscribed();
+  void OnAgentsChanged();
   // The master names the agents to ask. Unlike the table of agents, it includes
   // the unreachable ones.
   void OnAgents(const volumes::Report& report);
@@ -66,6 +68,8 @@ class VolumeSurvey {
   void OnResidents(const Agent& agent, const volumes::Report& report);
   void UpdateSearch();
   void ReviveAll();
+  std::set<std::string> RolesThatAwaitVolumes() const;
+  void ReviveIfAllAreHeard();
 
   Context& context_;
   scheduler::CallQueue& calls_;
@@ -73,6 +77,9 @@ class VolumeSurvey {
   NamedVolumes& named_;
   std::set<std::string> missing_;  // The copies that `heard_` do not have.
   std::set<std::string> heard_;    // Agent ids.
+  std::set<std::string> heard_in_term_;
+  bool has_heard_all_ = false;
+  io::Instant ask_unheard_at_ = io::Instant::min();
   std::map<std::string, std::string> awaited_;       // Host names, by id.
   std::map<std::string, Measurement> measurements_;  // By agent id.
   io::Instant forget_heard_at_ = io::Instant::min();

@@ -4,13 +4,14 @@
 #define QUORATE_CORE_MARATHON_STATE_STORAGE_KEYS_H_
 
 #include "absl/strings/string_view.h"
+#include "core/coordination/store/store.h"
 
 namespace quorate::marathon::keys {
 
 inline constexpr absl::string_view kFramework = "framework";
 // A restore from a backup writes this key, with an empty value. The first
 // leader gives it another.
-inline constexpr absl::string_view kRestored = "restored";
+inline constexpr absl::string_view kRestored = store::kRestoredKey;
 // The value is the load balancers' IPv4 address, or empty.
 inline constexpr absl::string_view kFloatingAddress = "floating-address";
 // While this key exists, no certificate is ordered. Its value is empty.

@@ -13,6 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "core/hosts/setting_values.h"
+#include "core/log/hosts/loss_acceptance.h"
 #include "core/log/hosts/majority_recovery.h"
 #include "core/log/tool/offline.h"
 #include "core/protocol/client/hosts.h"
@@ -45,7 +46,10 @@ master again.
 On a host that has given way to a copy of itself, it revives this host's
 history, once the copy is switched off.
 
-It leaves a log alone that has a majority. If it is interrupted, run it again.
+After master hosts were reverted to a snapshot, it accepts the loss of the later
+changes, which 'mesos status' reports. Start all other master hosts first.
+
+It leaves a log alone that works. If it is interrupted, run it again.
 
   --yes   do not ask; without a terminal, nothing is given up without this
 )";
@@ -120,6 +124,7 @@ class LocalRecovery final : public log_tool::RecoveringHost {
 
   absl::Status Perform(const RecoveryStep& step) override {
     if (step.action == RecoveryStep::Action::kJoin) return Join(step);
+    if (step.action == RecoveryStep::Action::kAccept) return AcceptLoss(step);
     const std::vector<HostService> services = ServicesOf(hosts::Role::kMaster);
     const HostService& service =
         *std::ranges::find(services, step.log, &HostService::log);
@@ -153,6 +158,17 @@ class LocalRecovery final : public log_tool::RecoveringHost {
          .other_masters = {step.other_ips.begin(), step.other_ips.end()}}));
     RETURN_IF_ERROR(disk.Rename(log, aside));
     return disk.SyncDirectory(work_dir);
+  }
+
+  absl::Status AcceptLoss(const RecoveryStep& step) {
+    session_.Progress("accepting the loss in " + step.log);
+    std::optional<log_tool::LossAcceptance> acceptance;
+    return session_.Await<absl::Status>([&](auto done) {
+      acceptance.emplace(
+          cluster_.environment(),
+          *std::ranges::find(logs_, step.log, &log_tool::HostLog::name), ip_,
+          done);
+    });
   }
 
   absl::Status Join(const RecoveryStep& step) {
