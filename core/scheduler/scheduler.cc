@@ -155,6 +155,7 @@ class Driver::Core {
   // pipelined calls would overtake each other.
   bool is_proxied_ = false;
   size_t unanswered_ = 0;
+  bool owes_change_ = false;  // The driver was too full to publish it.
   bool subscribed_ = false;
   uint64_t subscriptions_ = 0;
   std::optional<Failure> failure_;
@@ -284,13 +285,15 @@ void Driver::Core::PublishChange() {
   if (!subscribed_ || options_.witnesses == nullptr ||
       options_.witnesses->latest.empty())
     return;
+  owes_change_ = full();
+  if (owes_change_) return;
   Call call;
   call.set_type(Call::MESSAGE);
   *call.mutable_framework_id() = framework_id();
   call.mutable_message()->mutable_agent_id()->set_value("");
   call.mutable_message()->mutable_executor_id()->set_value(witness::kChannel);
   call.mutable_message()->set_data(options_.witnesses->latest);
-  // The next change or subscription makes up for a call that is dropped.
+  // If the call is lost with its connection, the next subscription repeats it.
   const absl::Status sent = Send(call, [](const absl::Status&) {});
   LOG_IF(WARNING, !sent.ok()) << "cannot publish the latest change: " << sent;
 }
@@ -436,6 +439,7 @@ void Driver::Core::OnCallAnswered(Call::Type type,
                                   absl::StatusOr<http::Response> answer,
                                   const OnAnswer& on_answer) {
   --unanswered_;
+  if (owes_change_ && answer.ok()) PublishChange();
   if (!answer.ok()) {
     Renew(absl::StrCat("call ", Call::Type_Name(type),
                        " was not answered: ", answer.status().message()));

@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/log/tool/offline.h"
+#include "core/protocol/volumes/name.h"
 #include "scenarios/scenario.h"
 #include "sim/cluster/agent_disks.h"
 #include "sim/cluster/stack/stack.h"
@@ -155,6 +156,29 @@ SCENARIO(Revert, AMemberBringsTheLostChangeBack) {
   for (const LogServer& each : {a, b, c}) each.node->Restart();
   EXPECT_THROUGHOUT(!db->ended, 1min);
   EXPECT_NOW(site.Says("apps", "/shop/db"));
+}
+
+// A new Marathon asks each agent for its volumes. One that cannot list them
+// delays a new volume elsewhere, but only for half a minute.
+SCENARIO(Revert, AnAgentThatCannotListItsVolumesIsNotAwaitedForEver) {
+  RevertedSite site(world, 1);
+  sim::AgentNode& agent = *site.stack.product.cluster.agents().back();
+  REQUIRE_NOW(
+      site.stack.mesos.Run("drain --deactivate " + agent.ip()).status.ok());
+  agent.ChangeFlags([&](const auto& flags) {
+    sim::AppendToFile(agent.files(), volumes::CopiesDirectory(flags.work_dir),
+                      "no directory");
+  });
+  for (sim::Node* node :
+       {static_cast<sim::Node*>(&agent), site.Server(0, site.kMarathon).node}) {
+    node->Kill();
+    node->Restart();
+    world.RunFor(5s);
+  }
+  const io::Instant began = world.now();
+  const sim::stack::Instance* db = site.DeployDatabase();
+  REQUIRE_NOW(db != nullptr);
+  EXPECT_NOW(db->started > began + 15s);
 }
 
 // Neither a power cut of all hosts nor a reverted agent looks like a loss.

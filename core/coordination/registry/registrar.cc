@@ -334,6 +334,7 @@ void Registrar::OnLeaderChanged(const std::string& address, uint64_t epoch) {
     reported_leader_.reset();
   leader_address_ = address;
   leader_epoch_ = epoch;
+  term_position_ = epoch - std::min(epoch, log_->status().epoch_offset);
   ReportLeader();
 }
 
@@ -342,15 +343,11 @@ void Registrar::OnLeaderChanged(const std::string& address, uint64_t epoch) {
 void Registrar::ReportLeader() {
   if (!on_leader_) return;
   const std::optional<mesos::v1::MasterInfo>& info = state_.master();
-  // The status is too costly to build after each entry.
-  const bool is_introduced =
-      introduced_ > leader_epoch_ ||
-      introduced_ + log_->status().epoch_offset > leader_epoch_;
-  const bool known =
-      !leader_address_.empty() && info && leader_epoch_ > 0 && is_introduced &&
-      io::Endpoint{info->address().ip(),
-                   static_cast<uint16_t>(info->address().port())}
-              .ToString() == leader_address_;
+  const bool known = !leader_address_.empty() && info && leader_epoch_ > 0 &&
+                     introduced_ > term_position_ &&
+                     io::Endpoint{info->address().ip(),
+                                  static_cast<uint16_t>(info->address().port())}
+                             .ToString() == leader_address_;
   std::string id = known ? info->id() : std::string();
   if (reported_leader_ == id) return;
   // The log delivers entries before it reports the epoch that they began.

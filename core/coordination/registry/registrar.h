@@ -327,6 +327,7 @@ class Registrar final : public log::LogNode::Listener {
   // The log's leader, and the position of the latest introduction.
   std::string leader_address_;
   uint64_t leader_epoch_ = 0;
+  uint64_t term_position_ = 0;  // Where that epoch begins in the log.
   uint64_t introduced_ = 0;
   // The id of the leader last passed to on_leader_; empty for no leader.
   std::optional<std::string> reported_leader_;

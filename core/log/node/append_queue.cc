@@ -92,14 +92,14 @@ void AppendQueue::MarkCopy(LogNode::OnAppended done) {
                     .declaration = Declaration::kCopy});
 }
 
-void AppendQueue::MarkAccepted(const witness::Changes& lost,
-                               LogNode::OnAppended done) {
+void AppendQueue::MarkAccepted(Usage acceptance, LogNode::OnAppended done) {
+  acceptance.set_accepted_before(clock_.WallNow().time_since_epoch() /
+                                 std::chrono::seconds(1));
   queue_.push_back({.type = TRUNCATE,
                     .payload = "an operator accepted the loss of changes",
                     .done = std::move(done),
                     .changes = 1,
-                    .losses = std::make_unique<Usage>()});
-  *queue_.back().losses->mutable_accepted() = lost;
+                    .losses = std::make_unique<Usage>(std::move(acceptance))});
 }
 
 void AppendQueue::MarkMissing(const witness::Changes& missing,

@@ -39,12 +39,13 @@ class AppendQueue {
   void MarkChange(std::string request, uint64_t count = 1);
   void MarkMove(LogNode::OnAppended done);
   void MarkCopy(LogNode::OnAppended done);
-  void MarkAccepted(const witness::Changes& lost, LogNode::OnAppended done);
+  void MarkAccepted(Usage acceptance, LogNode::OnAppended done);
   // This goes before all waiting requests, and adds no mark.
   void MarkMissing(const witness::Changes& missing, LogNode::OnAppended done);
 
   // Returns the number of requests that have not been proposed yet.
   size_t queued() const { return queue_.size(); }
+  bool is_idle() const { return queue_.empty() && in_flight_.empty(); }
   // Whether the oldest of them is the mark before a user's change.
   bool begins_with_change() const {
     return !queue_.empty() && queue_.front().changes > 0;

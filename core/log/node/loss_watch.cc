@@ -11,6 +11,12 @@
 #include "core/protocol/witness/changes.h"
 
 namespace quorate::log {
+namespace {
+
+// An agent that is down may know a later epoch than those that have reported.
+constexpr uint64_t kEpochMargin = 1'000'000;
+
+}  // namespace
 
 LossWatch::LossWatch(const LocalReplica& replica, const Applier& applier,
                      const ProposerDriver& proposer, AppendQueue& appends,
@@ -58,10 +64,15 @@ void LossWatch::AcceptLoss(LogNode::OnAppended done) {
   if (applier_.missing().empty()) return done(0);
   LOG(WARNING) << "an operator accepts that the log goes on although "
                << DescribeMissing(applier_.missing());
-  witness::Changes lost;
-  lost.mutable_changes()->Add(applier_.missing().begin(),
-                              applier_.missing().end());
-  appends_.MarkAccepted(lost, std::move(done));
+  Usage acceptance;
+  uint64_t lost_epoch = applier_.usage().epoch_offset();
+  for (const witness::Change& change : applier_.missing()) {
+    *acceptance.mutable_accepted()->add_changes() = change;
+    if (witness::IsElection(change))
+      lost_epoch = std::max(lost_epoch, change.mark());
+  }
+  acceptance.set_epoch_offset(lost_epoch + kEpochMargin);
+  appends_.MarkAccepted(std::move(acceptance), std::move(done));
 }
 
 void LossWatch::Publish() {
@@ -75,8 +86,7 @@ void LossWatch::Publish() {
                              applier_.applied());
   // The change behind a mark follows at once, so the mark alone is not sent.
   if (!latest ||
-      (last.changed_at() == last.position() && appends_.queued() > 0 &&
-       applier_.applied() == last.position() + 1))
+      (!appends_.is_idle() && applier_.applied() == last.position() + 1))
     return;
   latest->set_log_id(replica_.cluster_id());
   if (published_ && witness::Covers(*published_, *latest)) return;

@@ -11,6 +11,7 @@ namespace quorate::log {
 namespace {
 
 bool IsAccepted(const Usage& usage, const witness::Change& change) {
+  if (change.has_time() && change.time() < usage.accepted_before()) return true;
   return std::ranges::any_of(usage.accepted().changes(), [&](const auto& each) {
     return witness::Covers(each, change);
   });
@@ -21,8 +22,9 @@ bool IsAccepted(const Usage& usage, const witness::Change& change) {
 std::optional<witness::Change> LatestChange(const Usage& usage,
                                             uint32_t generation,
                                             uint64_t learned_upto) {
-  if (usage.marks().empty()) return std::nullopt;
   const Usage::Mark& mark = LastMark(usage);
+  if (usage.marks().empty() || mark.changed_at() != mark.position())
+    return std::nullopt;
   witness::Change change;
   change.set_generation(generation);
   change.set_process(mark.process());
@@ -71,7 +73,7 @@ std::string DescribeMissing(const std::vector<witness::Change>& missing) {
       witness::IsElection(latest)
           ? absl::StrCat("the election of epoch ", latest.mark())
           : DescribeRequest(latest.request(), latest.time()),
-      "), and maybe earlier ones");
+      "), and maybe others");
 }
 
 }  // namespace quorate::log

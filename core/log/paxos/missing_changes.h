@@ -12,13 +12,15 @@
 //
 // The rule raises no alarm unless a committed entry is lost. It misses:
 //
-// * entries that no user's request has caused, because they have no mark,
-// unless
-//   an agent has seen a later epoch than its master's;
+// * entries that no user's request has caused, except for an election of the
+//   masters that an agent has seen;
 // * a change whose witnesses are all gone, or were reverted too;
 // * a change that is older than the marks that a history keeps (kMaxMarks);
 // * a revert of a process with its memory, once that process has written a mark
 //   at a later position.
+//
+// A replica of release 3.5 ignores these records, and its truncations drop
+// them.
 
 #ifndef QUORATE_CORE_LOG_PAXOS_MISSING_CHANGES_H_
 #define QUORATE_CORE_LOG_PAXOS_MISSING_CHANGES_H_
@@ -34,7 +36,8 @@
 namespace quorate::log {
 
 // Returns what a witness may be told of a history that is learned below
-// `learned_upto`, or nothing if it has no mark. The caller adds the log's id.
+// `learned_upto`, or nothing unless its last mark is a change. The caller adds
+// the log's id.
 std::optional<witness::Change> LatestChange(const Usage& usage,
                                             uint32_t generation,
                                             uint64_t learned_upto);
@@ -55,7 +58,7 @@ std::vector<witness::Change> MissingChanges(const Usage& usage,
                                             uint32_t generation);
 
 // Returns, for example, "it lacks a change that host-2 has seen (PUT
-// /v2/apps/db at 2026-01-01T00:00:00Z), and maybe earlier ones".
+// /v2/apps/db at 2026-01-01T00:00:00Z), and maybe others".
 std::string DescribeMissing(const std::vector<witness::Change>& missing);
 
 }  // namespace quorate::log

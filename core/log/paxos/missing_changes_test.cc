@@ -46,6 +46,7 @@ class Life {
     Usage& usage = *truncation.mutable_usage();
     Usage::Mark& mark = *usage.add_marks();
     mark.set_position(disk_.entries.size());
+    mark.set_changed_at(mark.position());
     mark.set_process(process_);
     for (const auto& change : accepted)
       *usage.mutable_accepted()->add_changes() = change;
@@ -143,6 +144,17 @@ TEST(MissingChangesTest, ANewGenerationHasAcceptedTheLossesOfEarlierOnes) {
   EXPECT_TRUE(Lacks({}, 1, change));
   EXPECT_TRUE(Lacks({}, 2, change));
   EXPECT_FALSE(Lacks({}, 3, change));
+}
+
+TEST(MissingChangesTest, AnAcceptanceCoversTheWitnessesThatReportLater) {
+  Usage usage;
+  usage.set_accepted_before(100);
+  witness::Change change;
+  change.set_process(1);
+  change.set_time(99);
+  EXPECT_FALSE(Lacks(usage, 0, change));
+  change.set_time(100);
+  EXPECT_TRUE(Lacks(usage, 0, change));
 }
 
 TEST(MissingChangesTest, AWitnessThatWasAwayForVeryLongRaisesNoAlarm) {

@@ -88,12 +88,11 @@ void RecordUsage(uint64_t position, const EntryProto& entry, Usage& usage) {
     AddLeader(process, usage);
   for (const auto& change : truncation.usage().missing().changes())
     witness::Add(change, *usage.mutable_missing(), kMaxLosses);
-  const auto raise_epochs = [&](uint64_t offset) {
-    if (offset > usage.epoch_offset()) usage.set_epoch_offset(offset);
-  };
-  raise_epochs(truncation.usage().epoch_offset());
+  if (truncation.usage().epoch_offset() > usage.epoch_offset())
+    usage.set_epoch_offset(truncation.usage().epoch_offset());
+  if (truncation.usage().accepted_before() > usage.accepted_before())
+    usage.set_accepted_before(truncation.usage().accepted_before());
   for (const auto& change : truncation.usage().accepted().changes()) {
-    if (witness::IsElection(change)) raise_epochs(change.mark());
     witness::Add(change, *usage.mutable_accepted(), kMaxLosses);
     auto& missing = *usage.mutable_missing()->mutable_changes();
     missing.erase(std::remove_if(missing.begin(), missing.end(),

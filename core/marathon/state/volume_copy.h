@@ -77,7 +77,8 @@ struct UnrecordedVolumes {
   // cannot be outdated. Not stored.
   std::set<std::string> chosen;
   // Even without a search, a leader creates no named volume before it has heard
-  // each connected agent once. These are the ids of those that it has not.
+  // each connected agent, or has asked it for 30 s. These are the ids of those
+  // that it has not.
   std::set<std::string> unheard;
 };
 

@@ -80,7 +80,7 @@ bool HasUnfinishedCopy(const TransferRecord& record) {
 const char* ObstacleToRestart(const State& state,
                               const TransferRecord& record) {
   // Its target may have been in use since that backup was taken.
-  if (state.unrecorded.searching) return "Marathon was restored from a backup";
+  if (state.unrecorded.searching) return "Marathon was restored or reverted";
   if (record.kind() == record.IMPORT || record.kind() == record.EXPORT)
     return "Marathon's leader has changed";
   return record.restarts() < kMaxTransferRestarts

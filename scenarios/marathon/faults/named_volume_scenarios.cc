@@ -405,7 +405,7 @@ SCENARIO(NamedVolumes, NoAppStartsEmptyAfterAnOldBackupIsRestored) {
   world.RunFor(3min);
   if (s.starts.size() > 1)
     return world.Fail("an app starts on an empty volume");
-  EXPECT_NOW(s.DbSays("restored from a backup"));
+  EXPECT_NOW(s.DbSays("restored or reverted"));
   home.Restart();
   REQUIRE_SOON(s.Running("/shop/db"), 2min);
   world.RunFor(10s);

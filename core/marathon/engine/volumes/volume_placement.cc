@@ -31,7 +31,7 @@ std::string SearchObstacle(const State& state) {
     return "";
   const std::vector<std::string>& awaited = state.unrecorded.awaited;
   return absl::StrCat(
-      "Marathon was restored from a backup, and creates no empty volume until "
+      "Marathon was restored or reverted, and creates no empty volume until "
       "every agent has said which volumes it has; it waits for ",
       awaited.empty() ? "the master" : absl::StrJoin(awaited, ", "),
       " (see 'mesos help volume')");

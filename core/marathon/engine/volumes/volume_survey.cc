@@ -20,6 +20,9 @@ constexpr io::Duration kSearchInterval = std::chrono::seconds(2);
 constexpr io::Duration kAskAgainAfter = std::chrono::minutes(2);
 constexpr io::Duration kUsageLifetime = std::chrono::seconds(5);
 constexpr io::Duration kUsageAnswerTime = std::chrono::seconds(2);
+// A new leader's questions leave room for its launches and kills.
+constexpr size_t kMaxOpenQuestions = 200;
+constexpr int kMaxRepeats = 15;
 constexpr size_t kMaxAwaitedShown = 5;
 constexpr io::Duration kDiskPollInterval = std::chrono::minutes(1);
 // A full disk refuses deployments, and its user retries once there is space.
@@ -37,28 +40,58 @@ VolumeSurvey::VolumeSurvey(Context& context, scheduler::CallQueue& calls,
 
 void VolumeSurvey::OnSubscribed() {
   named_.OnSubscribed();
+  // No agent could answer while the master was away.
+  mute_.clear();
+  questions_.clear();
+  OnAgentsChanged();
   next_poll_ =
       context_.clock.RunAfter(kDiskPollInterval, [this] { PollResidents(); });
   if (context_.state.unrecorded.searching) Search();
 }
 
-// A question is repeated only while it holds up a launch, because an agent of
-// another implementation never answers.
 void VolumeSurvey::OnAgentsChanged() {
   std::set<std::string>& unheard = context_.state.unrecorded.unheard;
-  const io::Instant now = context_.clock.Now();
-  std::set<std::string> asked = std::exchange(unheard, {});
-  if (!asked.empty() && now >= ask_unheard_at_ &&
-      !RolesThatAwaitVolumes().empty())
-    asked.clear();
+  unheard.clear();
   for (const auto& [id, known] : context_.state.agents.all()) {
-    if (!known.listed || heard_in_term_.contains(id)) continue;
-    unheard.insert(unheard.end(), id);
-    if (asked.contains(id)) continue;
-    calls_.Send(volumes::CallOf(id, {}));
-    ask_unheard_at_ = now + kSearchInterval;
+    if (known.listed && !heard_in_term_.contains(id) && !mute_.contains(id))
+      unheard.insert(unheard.end(), id);
   }
+  std::erase_if(questions_, [&](const auto& each) {
+    return !unheard.contains(each.first);
+  });
+  AskUnheard();
+}
+
+void VolumeSurvey::AskUnheard() {
+  const bool was_asking = !questions_.empty();
+  for (const std::string& id : context_.state.unrecorded.unheard) {
+    if (questions_.size() == kMaxOpenQuestions) break;
+    if (questions_.emplace(id, 1).second) calls_.Send(volumes::CallOf(id, {}));
+  }
+  if (!was_asking && !questions_.empty())
+    next_question_ =
+        context_.clock.RunAfter(kSearchInterval, [this] { RepeatQuestions(); });
   ReviveIfAllAreHeard();
+}
+
+// An agent whose disk fails cannot answer, and must not hold up all others.
+void VolumeSurvey::RepeatQuestions() {
+  std::erase_if(questions_, [this](const auto& each) {
+    const auto& [id, times] = each;
+    if (times < kMaxRepeats) return false;
+    LOG(WARNING) << "agent " << id << " does not say which volumes it has";
+    context_.state.unrecorded.unheard.erase(id);
+    mute_.insert(id);
+    return true;
+  });
+  for (auto& [id, times] : questions_) {
+    ++times;
+    calls_.Send(volumes::CallOf(id, {}));
+  }
+  if (!questions_.empty())
+    next_question_ =
+        context_.clock.RunAfter(kSearchInterval, [this] { RepeatQuestions(); });
+  AskUnheard();
 }
 
 std::set<std::string> VolumeSurvey::RolesThatAwaitVolumes() const {
@@ -114,7 +147,8 @@ void VolumeSurvey::OnReport(const std::string& id,
   if (context_.state.unrecorded.searching) OnResidents(*agent, report);
   heard_.insert(id);
   heard_in_term_.insert(id);
-  if (context_.state.unrecorded.unheard.erase(id) > 0) ReviveIfAllAreHeard();
+  questions_.erase(id);
+  if (context_.state.unrecorded.unheard.erase(id) > 0) AskUnheard();
   if (awaited_.erase(id) > 0) UpdateSearch();
   if (report.has_disk_bytes() &&
       measurements_[id].due + kDiskPollInterval <= context_.clock.Now())

@@ -69,6 +69,8 @@ class VolumeSurvey {
   void UpdateSearch();
   void ReviveAll();
   std::set<std::string> RolesThatAwaitVolumes() const;
+  void AskUnheard();
+  void RepeatQuestions();
   void ReviveIfAllAreHeard();
 
   Context& context_;
@@ -79,12 +81,14 @@ class VolumeSurvey {
   std::set<std::string> heard_;    // Agent ids.
   std::set<std::string> heard_in_term_;
   bool has_heard_all_ = false;
-  io::Instant ask_unheard_at_ = io::Instant::min();
+  std::set<std::string> mute_;            // They have ignored all repeats.
+  std::map<std::string, int> questions_;  // How often each open one was sent.
   std::map<std::string, std::string> awaited_;       // Host names, by id.
   std::map<std::string, Measurement> measurements_;  // By agent id.
   io::Instant forget_heard_at_ = io::Instant::min();
   io::Timer next_search_;
   io::Timer next_poll_;
+  io::Timer next_question_;
 };
 
 }  // namespace quorate::marathon

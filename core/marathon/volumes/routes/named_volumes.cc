@@ -164,7 +164,7 @@ absl::Status CheckCreation(const Call& call, const std::string& agent_id) {
     return client::Because(
         client::kSilentHostCode,
         absl::FailedPreconditionError(
-            "Marathon was restored from a backup, and not every agent has said "
+            "Marathon was restored or reverted, and not every agent has said "
             "which volumes it has; see 'mesos help volume'"));
   }
   const std::string limit = VolumeLimit(call.state(), call.id);
