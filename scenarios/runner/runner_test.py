@@ -32,8 +32,9 @@ class RunnerTest(unittest.TestCase):
 
     def test_one_seed_prints_its_steps(self):
         waits = "--scenario=Broken.Waits"
-        self.assertIn("s  > awaits ", run(waits, "--seed=7").stderr)
-        self.assertNotIn("s  > awaits ", run(waits, "--seeds=1").stderr)
+        # The report of its failure has them too.
+        self.assertEqual(run(waits, "--seed=7").stderr.count("s  > awaits "), 2)
+        self.assertEqual(run(waits, "--seeds=1").stderr.count("s  > awaits "), 1)
 
     def test_the_list_has_descriptions_only_for_people(self):
         one = ("--list", "--scenario=Broken.PassesToo")

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/log/tool/offline.h"
 #include "core/protocol/volumes/name.h"
+#include "glog/logging.h"
 #include "scenarios/scenario.h"
 #include "sim/cluster/agent_disks.h"
 #include "sim/cluster/stack/stack.h"
@@ -166,6 +167,8 @@ SCENARIO(Revert, AnAgentThatCannotListItsVolumesIsNotAwaitedForEver) {
   REQUIRE_NOW(
       site.stack.mesos.Run("drain --deactivate " + agent.ip()).status.ok());
   agent.ChangeFlags([&](const auto& flags) {
+    sim::ProcessDisk disk = LogServer{.node = &agent}.Disk();
+    CHECK(disk.MakeDirectories(flags.work_dir + "/volumes").ok());
     sim::AppendToFile(agent.files(), volumes::CopiesDirectory(flags.work_dir),
                       "no directory");
   });

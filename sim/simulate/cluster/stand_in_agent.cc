@@ -224,6 +224,7 @@ void StandInAgent::OnMessage(absl::string_view payload) {
         Send(*answer);
       return;
     case Message::kAcknowledgeOperationStatus:
+    case Message::kLatestChanges:
       return;
     case Message::kShutdownAgent:
       return environment_.Exit(

@@ -255,17 +255,17 @@ TEST_P(DetectorTest, AMasterThatKnowsNoLeaderIsNotAskedForLong) {
   EXPECT_TRUE(AwaitReported({"a", "b"}, milliseconds(2500)));
 }
 
-TEST_P(DetectorTest, AStaleTermIsIgnored) {
+// Masters whose disks were reverted learn that only from their agents.
+TEST_P(DetectorTest, AStaleTermIsIgnoredUntilAllMastersWereAsked) {
   StartMaster(0, Announcement("new", 9));
   StartAsker();
   ASSERT_TRUE(AwaitReported({"new"}, seconds(3)));
   StartMaster(1, Announcement("old", 5));
   StartMaster(2, Announcement("old", 5));
   Announce(0, Announcement("", 0));
-  world_.RunFor(seconds(20));
-  EXPECT_EQ(reported_, (std::vector<std::string>{"new", "none"}));
-  Announce(0, Announcement("newer", 11));
-  EXPECT_TRUE(AwaitReported({"new", "none", "newer"}, seconds(5)));
+  EXPECT_TRUE(AwaitReported({"new", "none", "old"}, seconds(20)));
+  for (int i = 0; i < 3; ++i) Announce(i, Announcement("newer", 11));
+  EXPECT_TRUE(AwaitReported({"new", "none", "old", "newer"}, seconds(5)));
 }
 
 // Its host lost power: nothing ends the connection.

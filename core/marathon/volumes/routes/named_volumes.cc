@@ -231,6 +231,10 @@ http::Response ExpectNamedVolume(const Call& call) {
   const Agent agent{.id = call.query.Last("agentId").value_or(""),
                     .hostname = call.query.Last("host").value_or("")};
   const std::string copy = call.query.Last("copy").value_or("");
+  // The agent may have reported that copy since the caller has looked.
+  const CopyList known = call.state().CopiesOf(call.id);
+  if (std::ranges::count(known, copy, &VolumeCopy::id) > 0)
+    return CopyListResponse(call, known);
   absl::Status status = CheckCreation(call, agent.id);
   if (agent.hostname.empty() || agent.hostname.size() > kMaxHostBytes ||
       !std::ranges::all_of(agent.hostname, absl::ascii_isgraph) ||
