@@ -62,7 +62,7 @@ _COMMON = ("absl/strings/match.h", "absl/strings/numbers.h",
 
 
 def output_of(*command):
-    return subprocess.run(command, check=True, text=True,
+    return subprocess.run(command, check=True, text=True, errors="replace",
                           capture_output=True).stdout
 
 
