@@ -159,12 +159,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
         rights::kAnyone);
     AddLocalRoute("GET", "/quorate/version",
                   std::bind_front(&Core::ServeVersion, this), rights::kAnyone);
-    if (options_.security != nullptr && candidate_.log() != nullptr) {
-      candidate_.log()->SetAuthenticator(security_.links());
-      candidate_.log()->WatchMembers(
-          std::bind_front(&auth::AuditLog::WriteMembers, &security_.audit()));
-    }
-    if (candidate_.log() != nullptr) LinkWitnesses(*candidate_.log());
+    if (candidate_.log() != nullptr) ConnectLog(*candidate_.log());
     ASSIGN_OR_RETURN(framework_, new_framework(environment_, host));
     server_.CheckHeads(std::bind_front(&Core::CheckHead, this));
     auto port = wire::OpenPort(
@@ -202,7 +197,12 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     return absl::OkStatus();
   }
 
-  void LinkWitnesses(log::LogNode& log) {
+  void ConnectLog(log::LogNode& log) {
+    if (options_.security != nullptr) {
+      log.SetAuthenticator(security_.links());
+      log.WatchMembers(
+          std::bind_front(&auth::AuditLog::WriteMembers, &security_.audit()));
+    }
     log.WatchChanges([this](const witness::Change& change) {
       witness::Changes latest;
       *latest.add_changes() = change;

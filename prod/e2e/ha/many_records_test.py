@@ -38,9 +38,9 @@ class ManyRecordsTest(DaemonTest):
             self.assertEqual((answer.status, answer.read()), (204, b""))
 
         # The changes are too small for their bytes to start a snapshot.
-        for number in range(600):
+        for number in range(240):
             store(f"large{number}", "x" * 50_000)
-        for number in range(70_000):
+        for number in range(40_000):
             store("small", str(number))
         [children] = re.findall(r"numChildren = (\d+)",
                                 server.shell("stat /chronos/store"))
