@@ -52,9 +52,10 @@ class RevertTest(unittest.TestCase):
         site = self.enterContext(founded.Site())
         hosts = a, b, c = site.found(masters=3)
         founded.write(a, FILES)
-        run(b, COPY)
         self.await_output(a, "mesos status && echo sound", "sound")
         run(c, f"systemctl stop {UNITS}")
+        run(b, COPY)
+        self.await_output(a, "mesos apps && mesos jobs && echo led", "led")
         run(a, f"{DEPLOY}; sleep 2; systemctl stop {UNITS}")
         databases = [host.run(DATABASES) for host in hosts]
         run(b, f"{REVERT}; systemctl start {UNITS}")
