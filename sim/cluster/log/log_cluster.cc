@@ -559,8 +559,7 @@ void LogCluster::OnLeads(int i, uint64_t epoch) {
                              ", which the log has not chosen"));
   }
   const uint64_t last = durability_.highest();
-  // The process may have died earlier in this turn.
-  if (up(i) && !foreign(i) && last < epoch && replica(i)->committed < last &&
+  if (!foreign(i) && last < epoch && replica(i)->committed < last &&
       std::max(base, replica(i)->base) <= last) {
     world_.Fail(absl::StrCat("replica", i,
                              " leads before it has delivered position ", last));

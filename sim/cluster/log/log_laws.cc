@@ -112,6 +112,7 @@ void CheckRepeatedFailover(World& world, LogCluster& log, io::Duration bound) {
     if (leader < 0) break;
     std::erase(survivors, victims.emplace_back(leader));
     log.LosePower(leader);
+    log.Retire(leader);  // Otherwise a supervisor would start it.
     const bool appends = AppendsWithin(world, log, survivors, bound);
     if (log.agreement().members() != members) break;
     if (!appends) {
