@@ -43,7 +43,7 @@ class ManyRecordsTest(DaemonTest):
         for number in range(40_000):
             store("small", str(number))
         [children] = re.findall(r"numChildren = (\d+)",
-                                server.shell("stat /chronos/store"))
+                                server.shell("stat /chronos/state/store"))
         self.assertLess(int(children), 31_000)
         self.assertNotIn("Exception", server.shell(
             "setAcl -R /chronos world:anyone:cdrwa"))
