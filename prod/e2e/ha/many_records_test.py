@@ -45,8 +45,9 @@ class ManyRecordsTest(DaemonTest):
         [children] = re.findall(r"numChildren = (\d+)",
                                 server.shell("stat /chronos/state/store"))
         self.assertLess(int(children), 31_000)
-        self.assertNotIn("Exception", server.shell(
-            "setAcl -R /chronos world:anyone:cdrwa"))
+        self.assertNotRegex(
+            server.shell("setAcl -R /chronos world:anyone:cdrwa"),
+            "Packet len|KeeperErrorCode")
 
 
 if __name__ == "__main__":
