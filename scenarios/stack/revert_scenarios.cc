@@ -179,6 +179,9 @@ SCENARIO(Revert, AnAgentThatCannotListItsVolumesIsNotAwaitedForEver) {
     world.RunFor(5s);
   }
   const io::Instant began = world.now();
+  EXPECT_NOW(site.Says("volume create /other --host=" +
+                           site.stack.product.cluster.agents()[0]->ip(),
+                       "creates no volume before"));
   const sim::stack::Instance* db = site.DeployDatabase();
   REQUIRE_NOW(db != nullptr);
   EXPECT_NOW(db->started > began + 15s);

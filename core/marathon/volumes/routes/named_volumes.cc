@@ -172,6 +172,14 @@ absl::Status CheckCreation(const Call& call, const std::string& agent_id) {
                        : absl::FailedPreconditionError(limit);
 }
 
+absl::Status CheckAllAreHeard(const Call& call) {
+  if (call.state().unrecorded.unheard.empty()) return absl::OkStatus();
+  return client::Because(
+      client::kSilentHostCode,
+      absl::FailedPreconditionError(UnheardObstacle(call.state()) +
+                                    "; try again in 30 seconds"));
+}
+
 void PutVolumeUsage(const Call& call, const Agent& agent, const std::string& id,
                     ObjectWriter& out) {
   VolumeSurvey& survey = call.volumes.survey;
@@ -218,6 +226,8 @@ void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
 http::Response CreateNamedVolume(const Call& call) {
   const std::string agent_id = call.query.Last("agentId").value_or("");
   if (const absl::Status status = CheckCreation(call, agent_id); !status.ok())
+    return ErrorResponse(status);
+  if (const absl::Status status = CheckAllAreHeard(call); !status.ok())
     return ErrorResponse(status);
   // The agent's report will have its host name.
   call.volumes.named.Create(call.id,

@@ -12,6 +12,8 @@ namespace quorate::marathon::handlers {
 
 // Whether the volume in the path may be created on that agent.
 absl::Status CheckCreation(const Call& call, const std::string& agent_id);
+// Fails while a connected agent may have a volume that this leader lacks.
+absl::Status CheckAllAreHeard(const Call& call);
 
 void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
                      ObjectWriter& out);

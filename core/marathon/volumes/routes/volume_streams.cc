@@ -74,6 +74,7 @@ absl::Status PrepareImport(const Call& call, records::Transfer& record) {
     return absl::FailedPreconditionError(
         call.id + " has persistent volumes; fill those with 'mesos cp'");
   RETURN_IF_ERROR(CheckCreation(call, agent->id));
+  RETURN_IF_ERROR(CheckAllAreHeard(call));
   if (!call.query.Flag("dryRun"))
     call.volumes.named.CreateForImport(call.id, agent);
   return absl::OkStatus();
