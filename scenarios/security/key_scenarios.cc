@@ -131,6 +131,41 @@ SCENARIO(Recover, ASurvivorGoesOnAndTheOthersRejoin) {
   EXPECT_NOW(HasMarker(*masters[0], "kept") && HasMarker(*masters[0], "new"));
 }
 
+// While C is down, A and B elect a leader. B returns to a snapshot, and elects
+// one with C instead. No user's change is lost, and A has another history.
+SCENARIO(Recover, AMasterWithAnotherHistoryRejoins) {
+  JoinedCluster c(world);
+  const auto masters = GrowToThreeMasters(c);
+  StoreMarker(c, "kept");
+  const auto run_only = [&](const std::vector<JoinedHost*>& hosts) {
+    for (JoinedHost* host : hosts) host->StartUnits();
+    world.RunFor(10s);
+  };
+  world.RunFor(10s);
+  // The fourth host stays off, so it witnesses neither election.
+  for (JoinedHost* host : c.members()) host->LosePower();
+  const auto disk = sim::FileSystem::Copy(*masters[1]->files().root());
+  run_only({masters[0], masters[1]});
+  for (JoinedHost* host : masters) host->LosePower();
+  masters[1]->files().Replace(disk);
+  run_only({masters[1], masters[2]});
+  REQUIRE_SOON(std::ranges::any_of(masters, HostLeads), 1min);
+  run_only(c.members());
+
+  // A may also have noticed B's revert, which leaves no majority. A refusal
+  // then names the host on which to begin.
+  for (JoinedHost* host : masters) {
+    const absl::Status status = sim::RunRecovery(*host, true).status();
+    EXPECT_NOW(status.ok() ||
+               absl::StrContains(status.message(), "there first"));
+  }
+  for (JoinedHost* host : masters) RecoverOn(c, *host, /*may_force=*/false);
+  c.AwaitHealthy();
+  masters[1]->LosePower();
+  StoreMarker(c, "last");
+  EXPECT_NOW(HasMarker(*masters[0], "kept"));
+}
+
 // Two former masters return together and elect a leader. They reach the agent,
 // whose renewer has missed the recovery, but at first not the survivor.
 SCENARIO(Recover, AnOldMajorityGetsNoAgentAndYields) {

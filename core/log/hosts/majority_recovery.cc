@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/log/paxos/types.h"
+#include "core/log/paxos/usage.h"
 #include "core/log/tool/offline.h"
 #include "io/status_macros.h"
 
@@ -105,6 +106,36 @@ std::string DescribeLoss(const std::string& name,
       is_whole ? "" : ". A master that is down may have them; start it first");
 }
 
+bool HearsForkAt(const log::LogStatusProto& replica, const std::string& ip) {
+  return std::ranges::any_of(replica.forks(), [&](const std::string& address) {
+    const auto fork = io::ParseEndpoint(address);
+    return fork.ok() && fork->ip == ip;
+  });
+}
+
+// Members with different histories do not vote together.
+bool HasMajority(const Replicas& replicas, const log::Config& config) {
+  return std::ranges::any_of(replicas, [&](const auto& one) {
+    Replicas alike = replicas;
+    std::erase_if(alike, [&](const auto& other) {
+      return HearsForkAt(one.second, other.first);
+    });
+    return one.second.status() == log::ACTIVE &&
+           CountVoters(alike, config) >=
+               log::WriteQuorum(config.members_size());
+  });
+}
+
+// Whether a leader works with another history than that of the replica at `ip`.
+// One that lacks changes may still give way to that replica.
+bool HasForked(const std::string& ip, const Replicas& replicas) {
+  return std::ranges::any_of(replicas, [&](const auto& each) {
+    const log::LogStatusProto& other = each.second;
+    return other.leader() == other.member_id() &&
+           !other.has_missing_changes() && HearsForkAt(other, ip);
+  });
+}
+
 // Fails with Unavailable, since each obstacle may pass.
 absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
                                       const LogView& view,
@@ -122,7 +153,10 @@ absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
   const Replicas replicas = NewestGeneration(view, own.cluster_id());
   const auto& [best_ip, best] =
       *std::ranges::max_element(replicas, {}, [&ip](const auto& each) {
-        return std::tuple(each.second.learned_upto(), each.first == ip);
+        // Of two histories, the longer one may lack a user's change.
+        const log::LogStatusProto& replica = each.second;
+        return std::tuple(log::LastMark(replica.usage()).changes(),
+                          replica.learned_upto(), each.first == ip);
       });
   if (own.superseded() && !best.superseded() &&
       best.member_id() == own.member_id())
@@ -133,8 +167,7 @@ absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
   for (const auto& [other, status] : replicas) {
     if (other != ip) step.other_ips.insert(other);
   }
-  if (CountVoters(replicas, best.config()) <
-      log::WriteQuorum(best.config().members_size())) {
+  if (!HasMajority(replicas, best.config())) {
     // They may be a working majority that has removed this host.
     if (!view.refusals.empty()) {
       return refuse("the replica at ", view.refusals.begin()->first,
@@ -149,7 +182,8 @@ absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
     if (best_ip == ip) return ForcingStep(name, own, replicas);
     return refuse(best_ip, " has newer data; run 'mesos recover' there first");
   }
-  if (!replicas.contains(ip) || own.status() == log::QUARANTINED) {
+  if (!replicas.contains(ip) || own.status() == log::QUARANTINED ||
+      (own.leader_address().empty() && HasForked(ip, replicas))) {
     step.action = Action::kDiscard;
     step.description = absl::StrCat(
         name, " has gone on at ", absl::StrJoin(step.other_ips, ", "),

@@ -170,6 +170,14 @@ bool Rivals::HasDispute() const {
   });
 }
 
+std::vector<std::string> Rivals::Forks() const {
+  std::vector<std::string> addresses;
+  for (const auto& [address, rival] : rivals_) {
+    if (rival.relation == Relation::kFork) addresses.push_back(address);
+  }
+  return addresses;
+}
+
 void Rivals::SetUsageOfHost(const std::vector<Usage>& others, bool is_whole) {
   usage_of_host_ = others;
   const auto survey = is_whole ? Standing::WHOLE : Standing::PARTIAL;
@@ -448,6 +456,12 @@ std::string Rivals::ForkRemedy(const Standing& rival) const {
     return absl::StrCat(
         "keep one of the two, and start the other's replicas empty; here, ",
         here, "; there, ", there);
+  // Only the logs of `mesos init` declare no quorum. The changes may be in the
+  // host's other logs, which that command judges separately.
+  if (options_.quorum == 0 && !applier_.Alone() && !rival.alone())
+    return absl::StrCat("run 'mesos recover' on ",
+                        rival.has_leader() ? "this host; " : "that host; ",
+                        rival.has_leader() ? here : there);
   return absl::StrCat(
       rival.has_leader() ? "stop this replica" : "stop that replica", ", move ",
       rival.has_leader() ? options_.directory : rival.directory(),

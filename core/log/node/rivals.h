@@ -54,6 +54,8 @@ class Rivals {
   // Whether it hears an active replica with another history of its generation.
   bool HasDispute() const;
 
+  // The addresses of the replicas with another history of this log.
+  std::vector<std::string> Forks() const;
   // Where the history to which this replica has given way may run.
   std::set<std::string> Winners() const;
   // Says which changes a later generation lacks.

@@ -480,6 +480,8 @@ LogStatusProto StatusReporter::StatusProto() const {
     for (const std::string& address : rivals_.Winners())
       proto.add_rivals(address);
   }
+  for (const std::string& address : rivals_.Forks()) proto.add_forks(address);
+  if (!proto.forks().empty()) *proto.mutable_usage() = applier_.usage();
   proto.set_role(ToString(view.state));
   proto.set_explanation(absl::StrCat(
       view.explanation, view.remedy.empty() ? "" : "; ", view.remedy));

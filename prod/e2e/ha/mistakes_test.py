@@ -134,3 +134,32 @@ class Mistakes(MistakeTest):
         for port in self.ports:
             self.restart(port, "--no-log_auto_initialize", *self.election)
         self.await_votes()
+
+    def test_a_reverted_master_waits_until_its_loss_is_accepted(self):
+        port = self.ports[0]
+        work, copy = self.log_of(port).parent, self.directory / "copy"
+        self.restart(port)
+        agent = self.agent(f"--master={HOST}:{port}")
+        agent.await_log("registered as")
+        self.running[port].stop()
+        shutil.copytree(work, copy)
+        self.restart(port)
+        await_true("it leads", lambda: leads(port))
+        request(port, "PUT", "/weights", [{"role": "r", "weight": 2}]).check()
+        seen = self.directory / f"agent{agent.port}/meta/seen_changes"
+        await_true("the agent has seen the change", seen.exists)
+        self.running[port].stop()
+        shutil.rmtree(work)
+        copy.rename(work)
+
+        self.restart(port)
+        remedy = f"mesos-log accept-loss --server={HOST}:{port}"
+        await_true("it reports the loss",
+                   lambda: remedy in request(port, "GET", "/quorum").text)
+        self.assertFalse(leads(port))
+        registrations = agent.log().count("registered as")
+        accept = self.client_of("mesos-log")
+        self.assertIn("is accepted", accept(*remedy.split()[1:]))
+        await_true("the agent follows it",
+                   lambda: agent.log().count("registered as") > registrations)
+        self.assertIn("lacks no change", accept(*remedy.split()[1:]))

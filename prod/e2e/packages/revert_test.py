@@ -48,9 +48,6 @@ class RevertTest(unittest.TestCase):
         self.assertEqual(host.run(READ), "row\n")
         self.await_output(host, "mesos status && echo sound", "sound")
 
-    # Marathon's change wins, but the masters' log has forked too, without a
-    # user's change. `mesos recover` does not set such a replica aside yet.
-    @unittest.expectedFailure
     def test_a_member_brings_the_lost_change_back(self):
         site = self.enterContext(founded.Site())
         hosts = a, b, c = site.found(masters=3)
