@@ -136,7 +136,9 @@ bool HasForked(const std::string& ip, const Replicas& replicas) {
   });
 }
 
-// Fails with Unavailable, since each obstacle may pass.
+// Fails with Unavailable, since each obstacle may pass. Changes rank before
+// length, because the longer of two histories may lack one. Replicas that
+// refuse this host may be a working majority that has removed it.
 absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
                                       const LogView& view,
                                       const std::string& ip) {
@@ -153,10 +155,8 @@ absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
   const Replicas replicas = NewestGeneration(view, own.cluster_id());
   const auto& [best_ip, best] =
       *std::ranges::max_element(replicas, {}, [&ip](const auto& each) {
-        // Of two histories, the longer one may lack a user's change.
-        const log::LogStatusProto& replica = each.second;
-        return std::tuple(log::LastMark(replica.usage()).changes(),
-                          replica.learned_upto(), each.first == ip);
+        return std::tuple(log::LastMark(each.second.usage()).changes(),
+                          each.second.learned_upto(), each.first == ip);
       });
   if (own.superseded() && !best.superseded() &&
       best.member_id() == own.member_id())
@@ -168,7 +168,6 @@ absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
     if (other != ip) step.other_ips.insert(other);
   }
   if (!HasMajority(replicas, best.config())) {
-    // They may be a working majority that has removed this host.
     if (!view.refusals.empty()) {
       return refuse("the replica at ", view.refusals.begin()->first,
                     " runs, but gives this host no answer (",
