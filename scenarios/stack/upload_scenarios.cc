@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "glog/logging.h"
 #include "scenarios/scenario.h"
 #include "scenarios/stack/kiosk_site.h"
 #include "sim/models/volume_tasks/volume_tasks.h"
@@ -51,6 +52,9 @@ struct UploadSite : KioskSite {
     auto& files = each.host->files();
     const auto path = files.RealPath(stack.SourceOfMount(each, "/app.db"));
     sim::AppendToFile(files, path.value_or(""), row);
+    // A database syncs its row, which a power cut could otherwise take.
+    if (const auto file = files.Find(path.value_or(""), true); file.ok())
+      CHECK(files.Sync(**file).ok());
   }
   // What the running instances have at `path`, in ascending order.
   void ExpectFiles(const char* expected, const char* path = "/app.db") {
