@@ -165,14 +165,19 @@ class StorageSwarm {
     Await("the operator's calls are answered",
           [&client] { return client.idle(); });
     for (AgentNode* agent : storage_.cluster().agents()) {
-      Await(agent->name() + " is drained", [this, agent] {
-        return storage_.cluster().Leader() != nullptr &&
-               storage_.DrainState(*agent) != mesos::v1::DRAINING;
-      });
-      const OperatorClient::Answer answer = client.Reactivate(*agent);
-      Await(agent->name() + " is reactivated", [&] {
-        return *answer != 0 && !storage_.DrainState(*agent).has_value();
-      });
+      // A leader that steps down meanwhile answers with an error of its own.
+      OperatorClient::Answer answer;
+      do {
+        Await(agent->name() + " is drained", [this, agent] {
+          return storage_.cluster().Leader() != nullptr &&
+                 storage_.DrainState(*agent) != mesos::v1::DRAINING;
+        });
+        answer = client.Reactivate(*agent);
+        Await(agent->name() + " is reactivated", [&] {
+          return *answer >= 500 ||
+                 (*answer != 0 && !storage_.DrainState(*agent).has_value());
+        });
+      } while (*answer >= 500 && !world_.failure());
     }
   }
 
