@@ -1,6 +1,6 @@
 """Upgrades three hosts from the previous release's packages, under load.
 
-It then follows the downgrade of CHANGELOG.md, and upgrades again.
+It then goes back as docs/operating/install.md says, and upgrades again.
 """
 
 import functools
