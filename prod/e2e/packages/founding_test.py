@@ -7,12 +7,10 @@ import concurrent.futures
 import contextlib
 import json
 import re
-import subprocess
 import sys
 import time
 import unittest
 
-from prod.packaging.deb import repository, testing
 from prod.e2e.harness import hosts
 from prod.e2e.packages import debian_trees, machine, support, tutorial
 from prod.e2e.packages.support import eventually, get
@@ -146,17 +144,6 @@ class FoundingTest(unittest.TestCase):
         self.assertLessEqual(set(re.findall(r"10\.0\.0\.\d", str(answers))),
                              set(map(address, agents)))
 
-    def serve_repository(self, machines):
-        served = self.directory / "served"
-        with testing.signing_key() as key:
-            repository.publish(support.packages(), served / "quorate", key)
-        server = self.enterContext(subprocess.Popen(
-            self.network.host("repository", "10.0.2.1").argv(
-                ["busybox", "httpd", "-f", "-h", str(served)])))
-        self.addCleanup(server.kill)
-        for host in machines:
-            host.upload([served / "quorate" / repository.PUBLIC_KEY])
-
     def follow_the_tutorial(self, first, *others):
         install, init, _, _, job, runs, join, spread, *_ = (
             block.script for block in tutorial.blocks())
@@ -197,7 +184,8 @@ class FoundingTest(unittest.TestCase):
 
     def test_one_host_grows_to_three_which_are_all_replaced(self):
         masters = [self.boot(number) for number in (1, 2, 3)]
-        self.serve_repository(masters)
+        for host in masters:
+            host.upload(support.packages())
         self.follow_the_tutorial(*masters)
         masters[0].run("echo -n kept | mesos secret set web/password")
         for host in masters:
