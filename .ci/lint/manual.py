@@ -1,9 +1,9 @@
-"""Keeps the manual short, and Mesos' terms out of the pages for Docker's users.
+"""Keeps the manual short and complete, and Mesos' terms out of Docker's pages.
 
 usage: manual.py FILE...
 
-Each FILE is such a page. The length is that of the whole manual below the
-current directory.
+Each FILE is a page for Docker's users. The other checks concern the whole
+manual below the current directory.
 """
 
 import pathlib
@@ -15,6 +15,8 @@ _MAX_WORDS = 56_000
 # The generated pages.
 _UNCOUNTED = ("docs/reference/flags.md", "docs/reference/metrics.md",
               "docs/reference/routes.md")
+_INIT_PAGE = "docs/mesos/configuration.md"
+_INIT_SOURCE = "core/hosts/settings.cc"
 _LINK_TARGET = re.compile(r"\]\([^)\s]+\)")
 # Whole words only: the names of alerts and metrics are released.
 _TERM = re.compile(
@@ -41,6 +43,30 @@ def length_errors(root: pathlib.Path) -> Iterator[str]:
                "or a header already says")
 
 
+def index_errors(root: pathlib.Path) -> Iterator[str]:
+    """Yields a message for each page to which the index does not link."""
+    index = root / "docs/README.md"
+    text = index.read_text("utf-8")
+    for page in sorted(set(root.glob("docs/**/*.md")) - {index}):
+        name = page.relative_to(index.parent)
+        if f"]({name})" not in text:
+            yield f"docs/README.md: the index lacks {name}; add a link to it"
+
+
+def init_flag_errors(root: pathlib.Path) -> Iterator[str]:
+    """Yields a message for each flag of `mesos init` that its list omits."""
+    page = (root / _INIT_PAGE).read_text("utf-8")
+    listed = page.partition("## What `mesos init` sets")[2]
+    source = (root / _INIT_SOURCE).read_text("utf-8")
+    # The flags above PolicyFlags() are no longer set, and one sentence of the
+    # page stands for all flags of logins.
+    for flag in re.findall(r'"(--(?!authenticate_)\w+)',
+                           source[source.index("PolicyFlags("):]):
+        if "`" + flag not in listed:
+            yield (f"{_INIT_PAGE}: 'What mesos init sets' lacks {flag}, which "
+                   f"{_INIT_SOURCE} sets; add a row for it")
+
+
 def main(names: list[str]) -> int:
     messages = [
         f"{name}:{number}: a user of Compose does not know '{term}'; "
@@ -48,7 +74,8 @@ def main(names: list[str]) -> int:
         for name in names
         for number, term in foreign_terms(pathlib.Path(name).read_text("utf-8"))
     ]
-    messages.extend(length_errors(pathlib.Path.cwd()))
+    for check in length_errors, index_errors, init_flag_errors:
+        messages.extend(check(pathlib.Path.cwd()))
     for message in messages:
         print(message)
     return 1 if messages else 0

@@ -1,4 +1,4 @@
-"""The checks of the manual's terms and length."""
+"""The checks of the manual's terms, length and lists."""
 
 import pathlib
 import tempfile
@@ -30,3 +30,24 @@ class ManualTest(unittest.TestCase):
         (root / "docs/tutorial.md").write_text("more")
         [message] = manual.length_errors(root)
         self.assertIn("56,001 words, and the limit is 56,000", message)
+
+    def tree(self, files: dict[str, str]) -> pathlib.Path:
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name, text in files.items():
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
+            (root / name).write_text(text)
+        return root
+
+    def test_it_names_a_page_that_the_index_lacks(self) -> None:
+        [message] = manual.index_errors(self.tree({
+            "docs/README.md": "[volumes](using/volumes.md)",
+            "docs/using/volumes.md": "", "docs/mesos/volumes.md": ""}))
+        self.assertIn("lacks mesos/volumes.md", message)
+
+    def test_it_names_a_flag_of_init_that_the_list_lacks(self) -> None:
+        [message] = manual.init_flag_errors(self.tree({
+            "docs/mesos/configuration.md":
+                "`--new`\n## What `mesos init` sets\n`--listed=1`",
+            "core/hosts/settings.cc": '"--former" PolicyFlags( "--listed=1" '
+                                      '"--authenticate_agents" "--new"'}))
+        self.assertIn("lacks --new,", message)
