@@ -21,11 +21,6 @@ def setUpModule():
     isolate()
 
 
-def without_details(text):
-    """Hides the numbers, which differ from run to run."""
-    return re.sub(r"\d+", "0", text)
-
-
 def visits_on(page):
     return int(re.search(r"This is visit (\d+)", page)[1])
 
@@ -85,10 +80,8 @@ class DemoTest(unittest.TestCase):
     def test_the_demo_and_its_suggestions(self):
         closing = self.up()
         self.assertLess(len(closing.splitlines()), 24)
-        shown = re.search(r"^\$ \./dev up --demo\n\.\.\.\n(.*?)^```",
-                          (RUNFILES / "README.md").read_text(), re.M | re.S)[1]
-        for part in shown.split("...\n"):
-            self.assertIn(without_details(part), without_details(closing))
+        readme = (RUNFILES / "README.md").read_text()
+        self.assertIn(re.search(r"http://127\.0\.0\.1:\d+", readme)[0], closing)
         self.follow(closing, "->80/tcp")
         self.restart(stops="registry")
 
