@@ -133,7 +133,11 @@ absl::Status NetworkFiles::UpdateAliases(io::Disk& disk, const std::string& id,
   }
   const std::string updated = WithAliases(hosts, aliases);
   if (updated == hosts) return absl::OkStatus();
-  return backend_.WritePublicFile(*path, updated);
+  const absl::Status written = backend_.WritePublicFile(*path, updated);
+  // The container has this very file mounted, so it is changed in place. A
+  // full disk can tear its last line, but has room for the former content.
+  if (!written.ok()) RETURN_IF_ERROR(backend_.WritePublicFile(*path, hosts));
+  return written;
 }
 
 absl::StatusOr<std::set<std::string>> NetworkFiles::List(io::Disk& disk) const {

@@ -239,7 +239,7 @@ class ModelNetworks final : public io::ContainerNetworks,
 
   absl::Status WritePublicFile(const std::string& path,
                                const std::string& content) override {
-    return WriteFile(path, content);
+    return OverwriteFile(path, content);
   }
 
  private:

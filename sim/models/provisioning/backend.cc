@@ -40,4 +40,14 @@ absl::Status Backend::WriteFile(const std::string& path,
   return file.ok() ? (*file)->Append(content) : file.status();
 }
 
+absl::Status Backend::OverwriteFile(const std::string& path,
+                                    const std::string& content) {
+  RETURN_IF_ERROR(disk_.MakeDirectories(DirName(path)));
+  ASSIGN_OR_RETURN(const auto file, disk_.Open(path, io::Disk::Mode::kCreate));
+  RETURN_IF_ERROR(file->WriteAt(0, content));
+  ASSIGN_OR_RETURN(const uint64_t size, file->Size());
+  return size > content.size() ? file->Truncate(content.size())
+                               : absl::OkStatus();
+}
+
 }  // namespace quorate::sim

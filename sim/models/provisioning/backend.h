@@ -30,6 +30,9 @@ class Backend {
 
   // Creates the parents too. Syncs nothing.
   absl::Status WriteFile(const std::string& path, const std::string& content);
+  // Writes over the former content, without emptying the file first.
+  absl::Status OverwriteFile(const std::string& path,
+                             const std::string& content);
 
   static std::string BaseName(const std::string& path) {
     return path.substr(path.rfind('/') + 1);

@@ -146,7 +146,7 @@ class Networks final : public io::ContainerNetworks, private Backend {
 
   absl::Status WritePublicFile(const std::string& path,
                                const std::string& content) override {
-    return WriteFile(path, content);
+    return OverwriteFile(path, content);
   }
 
  private:
