@@ -14,7 +14,8 @@
 //
 // * entries that no user's request has caused, except for an election of the
 //   masters that an agent has seen;
-// * a change whose witnesses are all gone, or were reverted too;
+// * a change whose witnesses are all gone, or were reverted too. A member that
+//   loses power may forget what it has learned since its last checkpoint;
 // * a change that is older than the marks that a history keeps (kMaxMarks);
 // * a revert of a process with its memory, once that process has written a mark
 //   at a later position.

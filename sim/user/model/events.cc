@@ -26,6 +26,7 @@ void Tick(Model& m) {
   m.stack.world.After(kTick, "the user looks", [&m] { Tick(m); });
   if (m.on_tick) m.on_tick();
   m.stack.faults.Tick();
+  if (m.is_outdated) return;
   m.programs.Tick();
   m.traffic.Tick();
   m.clients.Tick();
@@ -158,6 +159,7 @@ void CheckRun(Model& m, const Instance& run) {
 }
 
 void OnStarted(Model& m, const Instance& instance) {
+  if (m.is_outdated) return;
   if (Followed::Has(instance)) return OnFollowedStarted(m, instance);
   if (!instance.app.starts_with('/')) return CheckRun(m, instance);
   m.stack.faults.OnStep(instance.host);
@@ -190,6 +192,7 @@ void OnStarted(Model& m, const Instance& instance) {
 }
 
 void OnEnded(Model& m, const Instance& instance) {
+  if (m.is_outdated) return;
   m.followed.git.OnEnded(instance);
   if (!m.programs.running.contains(instance.spec.id)) return;
   Project& project = m.ProjectOf(instance.app);

@@ -30,13 +30,16 @@ bool LogServer::leads() const {
              : static_cast<FrameworkHostNode*>(node)->leader() != nullptr;
 }
 
-bool LogServer::ReportsLoss() const {
-  if (!node->running()) return false;
+double LogServer::Metric(const std::string& name) const {
   const auto metrics =
       part == backup::kMastersPart
           ? static_cast<MasterNode*>(node)->role()->log_metrics()
           : static_cast<FrameworkHostNode*>(node)->shell()->metrics();
-  return metrics.at("log/missing_changes") != 0;
+  return metrics.at(name);
+}
+
+bool LogServer::ReportsLoss() const {
+  return node->running() && Metric("log/missing_changes") != 0;
 }
 
 ProcessDisk LogServer::Disk() const {
@@ -51,19 +54,17 @@ MasterHost MasterHostOf(Product& product, size_t index) {
 }
 
 Snapshots::Snapshots(Product& product) {
-  for (size_t i = 0; i < product.cluster.masters().size(); ++i) {
-    for (const LogServer& server : MasterHostOf(product, i))
-      disks_[server.node->name()] =
-          FileSystem::Copy(*server.node->files().root());
-  }
+  for (Node* node : product.nodes)
+    disks_[node->name()] = FileSystem::Copy(*node->files().root());
 }
 
 void Snapshots::Revert(const LogServer& server) const {
   Node& node = *server.node;
+  const bool has_run = node.running() && !node.asleep();
   node.Kill();
-  node.files().Replace(FileSystem::Copy(*disks_.at(node.name())));
+  node.files().Replace(FileSystem::Copy(*DiskOf(node)));
   node.world().Took(Fault::kDiskRolledBack, node.name());
-  node.Restart();
+  if (has_run) node.Restart();
 }
 
 SpareHost::SpareHost(World& world, Product& product, int number)

@@ -18,6 +18,8 @@ namespace quorate::sim::stack::model {
 // A master, a Marathon or a Chronos.
 struct LogServer {
   bool leads() const;
+  // A metric of its log, such as "log/epoch". The server must be running.
+  double Metric(const std::string& name) const;
   // Whether its log waits for changes that it lacks.
   bool ReportsLoss() const;
   std::string log_directory() const { return work_dir + "/replicated_log"; }
@@ -33,12 +35,15 @@ struct LogServer {
 using MasterHost = std::vector<LogServer>;
 MasterHost MasterHostOf(Product& product, size_t index);
 
-// The disks of all masters, Marathons and Chronoses at one moment.
+// The disks of all programs at one moment.
 class Snapshots {
  public:
   explicit Snapshots(Product& product);
-  // Restarts the server on its disk of that moment.
+  // Gives the server its disk of that moment, and restarts it if it has run.
   void Revert(const LogServer& server) const;
+  const FileSystem::NodePtr& DiskOf(const Node& node) const {
+    return disks_.at(node.name());
+  }
 
  private:
   std::map<std::string, FileSystem::NodePtr> disks_;  // By the node's name.

@@ -469,6 +469,7 @@ bool ReplaceMaster(Model& m) {
   const MasterHost host = MasterHostOf(m.stack.product, index);
   const MasterHost peer = MasterHostOf(m.stack.product, (index + 1) % 3);
   m.Note(host[0].node->name() + " is replaced");
+  m.snapshots.clear();
   for (const LogServer& server : host)
     RequireTool(m, ReplaceLog(server, /*is_unpacked=*/false));
   cluster.master_disks().Wipe(index);
@@ -513,6 +514,7 @@ void GoBackTo(Model& m, const Moment& moment) {
     release.requests += release.migrations.size() - former.migrations.size();
   }
   m.shown_events.clear();
+  m.snapshots.clear();
   m.awaits_volume_lists = true;
   m.data.has_former_copy = true;
 }

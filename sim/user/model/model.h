@@ -69,6 +69,7 @@ struct Account {
   std::optional<io::Instant> changed;
 };
 
+class Snapshots;
 class SpareHost;
 
 class Model {
@@ -180,6 +181,10 @@ class Model {
   bool was_refused = false;  // The last command claims to have changed nothing.
   bool has_master_failed = false;
   std::vector<std::shared_ptr<SpareHost>> spares;
+  // Those that are older than a restore or a change of the masters are dropped.
+  std::vector<std::shared_ptr<const Snapshots>> snapshots;
+  // Disks were reverted, so the model no longer knows what should run.
+  bool is_outdated = false;
   std::unique_ptr<OtherBalancer> other_balancer;
   bool has_former_server = false;  // It boots at the next checkpoint.
   bool has_transfers = false;      // Some command may have begun one.

@@ -104,6 +104,11 @@ void RunRound(Model& m, int first, Pairs& pairs) {
       for (is_frozen = true; !Freeze(m) && !stack.world.failure();)
         Checkpoint(m);
     }
+    if (m.Knob("steps-revert-at") != 0) {
+      begin("snapshot ", number);
+      MayRevertAnyDisks(m, number + 1);
+      if (m.is_outdated) return;
+    }
     if ((steps >> number & 1) == 0) continue;
     if (has_faults) stack.faults.BeginOperation();
     TakeStep(m, number, is_frozen, pairs);
@@ -139,6 +144,10 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
   add({"steps-skip-days", Kind::kOption,
        skip->Below(3) == 0 ? kSkippedDays[skip->Below(4)] : 0, 0, 360});
   add({"steps-skip-away", Kind::kOption, skip->Below(5), 0, 4});
+  const auto revert = random.Split("revert");
+  add({"steps-revert-at", Kind::kOption,
+       revert->Below(10) == 0 ? 1 + revert->Below(kRoundSteps) : 0, 0,
+       kMaxSteps});
   add({"steps-lose-subscription", Kind::kOption,
        random.Split("lost subscription")->Below(4) / 3, 0, 1});
   // Few runs have these, because their names take a slow hash.
@@ -180,8 +189,10 @@ void RunSteps(World& world, const Plan& knobs) {
   CheckRegistrations(model);
   SetUp(model);
   Pairs pairs;
-  for (int first = 0; plan.at("steps") >> first != 0; first += kRoundSteps)
+  for (int first = 0; plan.at("steps") >> first != 0; first += kRoundSteps) {
     RunRound(model, first, pairs);
+    if (model.is_outdated) return;
+  }
   SkipDays(model);
 }
 

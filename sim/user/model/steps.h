@@ -53,6 +53,10 @@ Moment MomentOf(Model& m);
 // Tells the model that the work of that moment may be done again.
 void GoBackTo(Model& m, const Moment& moment);
 
+// Call before each step. It takes snapshots, and at the step steps-revert-at it
+// reverts any disks to them. That makes the model outdated, and ends the run.
+void MayRevertAnyDisks(Model& m, int step);
+
 // Lets steps-skip-days pass after the last audit.
 void SkipDays(Model& m);
 
