@@ -116,6 +116,11 @@ std::vector<std::string> TakeOwnFlags(int argc, char** argv) {
 }  // namespace
 }  // namespace quorate::fuzz
 
+// Replaces libFuzzer's hook in memcmp, which costs a sixth of the time. The
+// replicas compare no bytes of the input, so it would learn nothing there.
+void IgnoreComparison() asm("__wrap___sanitizer_weak_hook_memcmp");
+void IgnoreComparison() {}
+
 extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
   FLAGS_minloglevel = google::GLOG_FATAL;
   // Without TZ, every log line looks up the time zone, even a discarded one.
