@@ -92,7 +92,9 @@ void DetectingClient::OnLeader(
     fail(" returns to epoch ");
   if (term.epoch != 0 && watch.term && watch.term->epoch == term.epoch)
     fail(" is told twice of epoch ");
-  watch.newest_epoch = std::max(watch.newest_epoch, term.epoch);
+  // When no master names a leader, the next one may be older: reverted masters
+  // learn of their loss only from the agents, which refuse their epoch.
+  watch.newest_epoch = leader ? std::max(watch.newest_epoch, term.epoch) : 0;
   watch.term = std::move(term);
   ++reports_;
 }

@@ -1,5 +1,5 @@
-// Under faults, no detector returns to an earlier leader or follows another
-// cluster (detector_programs.cc). After healing, the swarm makes single
+// Under faults, no detector goes from a leader to an earlier one, or follows
+// another cluster (detector_programs.cc). After healing, the swarm makes single
 // changes, and checks the time within which every detector must follow.
 
 #include <map>

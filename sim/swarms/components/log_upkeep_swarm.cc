@@ -5,6 +5,7 @@
 // * an entry is readable as soon as it is acknowledged;
 // * a leader hands over to the replica that it prefers, without a timeout;
 // * a leader whose process dies is replaced without a timeout too;
+// * a stall of all members at once ends no term;
 // * a replica finds no damage on a sound disk, and repairs a rotten one before
 //   a read needs it;
 // * a replica catches up with megabytes that it has missed;
@@ -67,6 +68,7 @@ class LogUpkeepSwarm {
     }
     for (int i = 0; i < log_.size() && Heal(); ++i)
       Await(HasReadAll(world_, log_, i), "the log is read");
+    if (Heal()) StallAll();
     if (log_.size() > 1 && Heal()) KillLeader();
     if (log_.size() > 1 && plan_.at("bulk-kib") == 0 && Heal())
       Rot(AnyReplica());
@@ -190,6 +192,22 @@ class LogUpkeepSwarm {
       Expect(AskAt(old, request).status(),
              absl::StatusCode::kFailedPrecondition, "a request to a follower");
     }
+  }
+
+  // As when the machine below all hosts swaps. They continue in any order.
+  void StallAll() {
+    const int leader = log_.Leaders().front();
+    const uint64_t epoch = log_.status(leader).epoch;
+    for (int i = 0; i < log_.size(); ++i) log_.process(i).Pause();
+    world_.RunFor(random_->Between(0s, 9s));
+    for (int n = 0, first = AnyReplica(); n < log_.size(); ++n) {
+      log_.process((first + n) % log_.size()).Resume();
+      world_.RunFor(random_->Between(0ms, 50ms));
+    }
+    world_.RunFor(3s);
+    if (log_.Leaders() != std::vector{leader} ||
+        log_.status(leader).epoch != epoch)
+      world_.Fail("a stall of all members has ended the term");
   }
 
   // The others see their links break, and no timeout can have passed yet.

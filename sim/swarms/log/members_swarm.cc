@@ -549,6 +549,7 @@ Plan DrawMembersPlan(uint64_t seed) {
   plan.Add({"interference", Plan::Kind::kOption, random->Below(2), 0, 1});
   const uint64_t reverts = random->Below(4) == 0 ? 2 + random->Below(12) : 0;
   plan.Add({"reverts", Plan::Kind::kStrength, reverts, 0, 50});
+  plan.Add({"idle", Plan::Kind::kOption, random->Below(2), 0, 1});
   return plan;
 }
 
@@ -560,7 +561,8 @@ void RunMembersSwarm(World& world, const Plan& plan) {
     return MakeMistakes(world, *world.NewRandom("mistakes"), mistakes,
                         {.truncates = plan.at("truncations") != 0,
                          .is_founded = plan.at("founded") != 0,
-                         .host_decides = plan.at("host-decides") != 0});
+                         .host_decides = plan.at("host-decides") != 0,
+                         .is_idle = plan.at("idle") != 0});
   MembersSwarm(world, plan).Run();
 }
 

@@ -25,6 +25,7 @@ class FallibleOperator {
                    const MistakeOptions& options)
       : world_(world), choices_(choices), log_(world) {
     if (options.truncates) log_.BeginTruncations();
+    if (options.is_idle) log_.WriteOnlyWhenSettled();
     if (options.is_founded && options.host_decides) log_.LetHostsDecide();
   }
 

@@ -28,6 +28,7 @@ struct MistakeOptions {
   // The operator moves, clones and reverts that host.
   bool is_founded = false;
   bool host_decides = false;  // See OperatedLog::LetHostsDecide.
+  bool is_idle = false;       // See OperatedLog::WriteOnlyWhenSettled.
 };
 void MakeMistakes(World& world, io::Random& choices, uint64_t mistakes,
                   const MistakeOptions& options);

@@ -28,6 +28,7 @@ constexpr uint64_t kOperatedReserveBytes = 4 << 10;
 constexpr io::Duration kWriteInterval = std::chrono::milliseconds(250);
 // Links are dialed again, a generation waits for 15 s, and the members change.
 constexpr io::Duration kSettlingTime = std::chrono::seconds(20);
+constexpr io::Duration kWritingTime = std::chrono::seconds(5);
 
 ProcessDisk ToolDisk(Host& host) {
   return ProcessDisk(
@@ -127,7 +128,7 @@ OperatedLog::~OperatedLog() {
 void OperatedLog::WriteEverywhere() {
   next_write_event_ =
       world_.After(kWriteInterval, "write", [this] { WriteEverywhere(); });
-  for (int i = 0; i < kHosts; ++i) {
+  for (int i = 0; i < kHosts && !is_idle_; ++i) {
     if (!up(i) || sites_[i].is_neglected) continue;
     log::LogNode& node = replica(i)->node;
     sites_[i].process->Run([this, i, &node, payload = next_payload_++] {
@@ -361,6 +362,9 @@ void OperatedLog::Settle() {
   world_.After(std::chrono::milliseconds(1), "all links work",
                [this] { network_.ClearAllFaults(); });
   world_.RunFor(kSettlingTime);
+  if (!std::exchange(is_idle_, false)) return;
+  world_.RunFor(kWritingTime);
+  is_idle_ = true;
 }
 
 void OperatedLog::Check() {
@@ -378,7 +382,9 @@ void OperatedLog::Check() {
     }
     if (up(i)) CheckStatus(i, writers.contains(i));
   }
+  const bool was_idle = std::exchange(is_idle_, false);
   CheckLastingCuts();
+  is_idle_ = was_idle;
 }
 
 // A replica that has run alone, and waits since it has seen its cluster, must

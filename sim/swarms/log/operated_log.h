@@ -87,6 +87,10 @@ class OperatedLog {
   // From now on, leaders write snapshots and truncate, as masters do.
   void BeginTruncations() { truncates_ = true; }
 
+  // From now on, the client writes only in the last seconds of Settle. Two
+  // histories then differ in nothing but their elections when they meet.
+  void WriteOnlyWhenSettled() { is_idle_ = true; }
+
   // Fails the run, and reports the replicas and the operator's steps.
   void Fail(const std::string& cause);
   // Heals the network, and lets the replicas settle.
@@ -131,6 +135,7 @@ class OperatedLog {
   Network network_;
   bool hosts_decide_ = false;
   bool truncates_ = false;
+  bool is_idle_ = false;
   std::string steps_;
   uint64_t next_payload_ = 0;
   uint64_t next_write_event_ = 0;
