@@ -48,9 +48,10 @@ std::optional<ServerChoice> ChooseServers(
   if (views.empty()) return std::nullopt;
   const auto& [first, best] = BestOf(views);
   const size_t servers = std::set(listed.begin(), listed.end()).size();
+  // A server answers only while a quorum of its own ensemble runs.
+  const size_t running = best.configured_servers / 2 + 1;
   const bool speaks_for_all =
-      best.is_in_ensemble &&
-      (best.has_anchor || 2 * best.configured_servers > servers);
+      best.is_in_ensemble && (best.has_anchor || 2 * running > servers);
   if (!speaks_for_all && 2 * views.size() < servers) return std::nullopt;
   // Standalone servers share no data, so all clients take the same one.
   if (!best.is_in_ensemble) return ServerChoice{best, {first}};

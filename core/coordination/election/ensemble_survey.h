@@ -47,9 +47,9 @@ struct ServerChoice {
   std::vector<std::string> servers;
 };
 // Chooses among the `listed` servers. A minority of them decides only if it is
-// part of an ensemble, and either has the anchor or is configured with as many
-// servers as make a majority. Otherwise there is no choice yet, because the
-// silent servers may have the data.
+// part of an ensemble, and either has the anchor or needs a quorum that is a
+// majority of them. Otherwise there is no choice yet, because the silent
+// servers may have the data.
 std::optional<ServerChoice> ChooseServers(
     const std::vector<std::string>& listed, const ServerViews& views);
 

@@ -49,6 +49,9 @@ TEST(ChooseServers, AMinoritysOwnEnsembleIsTrustedOnlyWithTheData) {
   constexpr ServerView kEmpty = {false, true, 2};
   constexpr ServerView kUsed = {true, true, 2};
   EXPECT_EQ(Choose(five, {{"a", kEmpty}, {"b", kEmpty}}), "wait");
+  // These two are a quorum of the three in their outdated configuration.
+  EXPECT_EQ(Choose(five, {{"a", kEmptyMember}, {"b", kEmptyMember}}), "wait");
+  EXPECT_EQ(Choose(five, {{"a", {false, true, 5}}}), "abcde");
   EXPECT_EQ(Choose(five, {{"a", kUsed}, {"b", kUsed}}), "abcde");
 }
 
