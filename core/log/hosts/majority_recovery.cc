@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/log/paxos/missing_changes.h"
 #include "core/log/paxos/types.h"
 #include "core/log/paxos/usage.h"
 #include "core/log/tool/offline.h"
@@ -54,10 +55,64 @@ Replicas NewestGeneration(const LogView& view, const std::string& cluster_id) {
   return by_generation.rbegin()->second;
 }
 
-size_t CountVoters(const Replicas& replicas, const log::Config& config) {
+bool HearsForkAt(const log::LogStatusProto& replica, const std::string& ip) {
+  return std::ranges::any_of(replica.forks(), [&](const std::string& address) {
+    const auto fork = io::ParseEndpoint(address);
+    return fork.ok() && fork->ip == ip;
+  });
+}
+
+// Members with different histories do not vote together.
+size_t CountVotersWith(const log::LogStatusProto& one, const Replicas& replicas,
+                       const log::Config& config) {
   return std::ranges::count_if(replicas, [&](const auto& each) {
     return each.second.status() == log::ACTIVE &&
-           log::IsMember(config, each.second.member_id());
+           log::IsMember(config, each.second.member_id()) &&
+           !HearsForkAt(one, each.first);
+  });
+}
+
+std::string ChangesOnlyIn(const log::LogStatusProto& one,
+                          const log::LogStatusProto& other) {
+  log::Standing own, theirs;
+  if (one.has_usage()) *own.add_usage() = one.usage();
+  if (other.has_usage()) *theirs.add_usage() = other.usage();
+  return log::DescribeOwnChanges(own, theirs);
+}
+
+// Names the changes on each side, if `own` hears another history.
+std::string DescribeFork(const log::LogStatusProto& own,
+                         const Replicas& replicas) {
+  const auto fork = std::ranges::find_if(
+      replicas, [&](const auto& each) { return HearsForkAt(own, each.first); });
+  if (fork == replicas.end()) return "";
+  return absl::StrCat(". The master at ", fork->first,
+                      " runs with another history; there, ",
+                      ChangesOnlyIn(fork->second, own), "; here, ",
+                      ChangesOnlyIn(own, fork->second));
+}
+
+// Whether an operator has accepted the loss of its latest change elsewhere.
+bool IsGivenUp(const log::LogStatusProto& one, const Replicas& replicas) {
+  auto change =
+      log::LatestChange(one.usage(), one.generation(), one.learned_upto());
+  if (!change) return false;
+  change->set_log_id(one.cluster_id());
+  return std::ranges::any_of(replicas, [&](const auto& each) {
+    const log::Usage& usage = each.second.usage();
+    return !log::HasChange(usage, one.generation(), *change) &&
+           !log::Lacks(usage, one.generation(), *change);
+  });
+}
+
+// Changes rank before length, because the longer of two histories may lack one.
+const Replicas::value_type& BestOf(const Replicas& replicas,
+                                   const std::string& preferred_ip) {
+  return *std::ranges::max_element(replicas, {}, [&](const auto& each) {
+    const auto& [ip, replica] = each;
+    return std::tuple(!IsGivenUp(replica, replicas),
+                      log::LastMark(replica.usage()).changes(),
+                      replica.learned_upto(), ip == preferred_ip);
   });
 }
 
@@ -84,44 +139,33 @@ RecoveryStep ForcingStep(const std::string& name,
     return step;
   }
   step.description = absl::StrCat(
-      name, " has ", CountVoters(replicas, own.config()), " of ",
+      name, " has ", CountVotersWith(own, replicas, own.config()), " of ",
       own.config().members_size(), " members, and goes on from position ",
       own.learned_upto(), step.other_ips.empty() ? "" : " without ",
       absl::StrJoin(step.other_ips, ", "), "; ",
       silent_ms ? absl::StrCat("a lost member was last heard ",
                                *silent_ms / 1000, " s ago")
-                : "no lost member was heard since this replica started");
+                : "no lost member was heard since this replica started",
+      DescribeFork(own, replicas));
   return step;
 }
 
 std::string DescribeLoss(const std::string& name,
                          const log::LogStatusProto& own,
                          const Replicas& replicas) {
-  const bool is_whole =
-      CountVoters(replicas, own.config()) == own.config().members_size();
+  const bool is_whole = replicas.size() >= own.config().members_size();
   return absl::StrCat(
       name, " was reverted to an earlier state: ", own.missing_changes(),
       ". Those changes are given up, and tasks that this state lacks are "
       "stopped. No volume is deleted",
+      DescribeFork(own, replicas),
       is_whole ? "" : ". A master that is down may have them; start it first");
 }
 
-bool HearsForkAt(const log::LogStatusProto& replica, const std::string& ip) {
-  return std::ranges::any_of(replica.forks(), [&](const std::string& address) {
-    const auto fork = io::ParseEndpoint(address);
-    return fork.ok() && fork->ip == ip;
-  });
-}
-
-// Members with different histories do not vote together.
 bool HasMajority(const Replicas& replicas, const log::Config& config) {
   return std::ranges::any_of(replicas, [&](const auto& one) {
-    Replicas alike = replicas;
-    std::erase_if(alike, [&](const auto& other) {
-      return HearsForkAt(one.second, other.first);
-    });
     return one.second.status() == log::ACTIVE &&
-           CountVoters(alike, config) >=
+           CountVotersWith(one.second, replicas, config) >=
                log::WriteQuorum(config.members_size());
   });
 }
@@ -136,8 +180,22 @@ bool HasForked(const std::string& ip, const Replicas& replicas) {
   });
 }
 
-// Fails with Unavailable, since each obstacle may pass. Changes rank before
-// length, because the longer of two histories may lack one. Replicas that
+std::string DescribeNoLeader(const log::LogStatusProto& own,
+                             const Replicas& replicas) {
+  const bool is_disputed = std::ranges::any_of(replicas, [&](const auto& each) {
+    return each.second.has_missing_changes() && HearsForkAt(own, each.first);
+  });
+  if (!is_disputed)
+    return absl::StrCat("a majority runs, but has no leader (",
+                        own.explanation(), "); see 'mesos status'");
+  return absl::StrCat(
+      "the majority lacks changes, and has not given way to this host",
+      DescribeFork(own, replicas),
+      ". To keep that history, run 'mesos recover' there first. To keep this "
+      "one, switch the other masters off, and repeat this command");
+}
+
+// Fails with Unavailable, since each obstacle may pass. Replicas that
 // refuse this host may be a working majority that has removed it.
 absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
                                       const LogView& view,
@@ -153,11 +211,7 @@ absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
                   "); recover on another master, or use 'mesos restore'");
   }
   const Replicas replicas = NewestGeneration(view, own.cluster_id());
-  const auto& [best_ip, best] =
-      *std::ranges::max_element(replicas, {}, [&ip](const auto& each) {
-        return std::tuple(log::LastMark(each.second.usage()).changes(),
-                          each.second.learned_upto(), each.first == ip);
-      });
+  const auto& [best_ip, best] = BestOf(replicas, ip);
   if (own.superseded() && !best.superseded() &&
       best.member_id() == own.member_id())
     return refuse("this host is a copy of ", best_ip,
@@ -179,7 +233,8 @@ absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
         return refuse(StillLeads(other, status.leader_address()));
     }
     if (best_ip == ip) return ForcingStep(name, own, replicas);
-    return refuse(best_ip, " has newer data; run 'mesos recover' there first");
+    return refuse(best_ip, " has newer data; run 'mesos recover' there first",
+                  DescribeFork(own, replicas));
   }
   if (!replicas.contains(ip) || own.status() == log::QUARANTINED ||
       (own.leader_address().empty() && HasForked(ip, replicas))) {
@@ -187,12 +242,12 @@ absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
     step.description = absl::StrCat(
         name, " has gone on at ", absl::StrJoin(step.other_ips, ", "),
         "; this host sets its outdated copy aside, with any changes that only "
-        "that has");
+        "that has",
+        DescribeFork(own, replicas));
   } else if (!log::IsMember(best.config(), own.member_id())) {
     step.action = Action::kJoin;
   } else if (own.leader_address().empty()) {
-    return refuse("a majority runs, but has no leader (", own.explanation(),
-                  "); see 'mesos status'");
+    return refuse(DescribeNoLeader(own, replicas));
   } else if (own.has_missing_changes()) {
     step.action = Action::kAccept;
     step.description = DescribeLoss(name, own, replicas);

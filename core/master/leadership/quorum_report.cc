@@ -550,6 +550,16 @@ class Reporter {
   }
 
   std::string StartMajority() const {
+    const auto barred =
+        std::ranges::count_if(report_.members, [](const Member& m) {
+          return m.votes && (m.state == "quarantined" || m.state == "cloned");
+        });
+    if (report_.voters - static_cast<size_t>(barred) < report_.quorum) {
+      return "too few masters may still vote; stop all masters, run "
+             "'mesos-log force' on one that is not quarantined, and start the "
+             "others empty (on hosts from 'mesos init', run 'mesos recover' "
+             "there instead, and then on the others)";
+    }
     return absl::StrCat("start the masters that do not run: ", report_.quorum,
                         " of ", report_.voters,
                         " are needed; if their logs are lost, stop all "

@@ -329,6 +329,13 @@ TEST(QuorumReport, OfAFollower) {
         "unavailable/unknown: critical no leader 10.0.0.1:5050, warning "
         "missing 10.0.0.2:5050, warning missing 10.0.0.3:5050,",
         "knows no leader", "start the masters that do not run: 2 of 3"},
+       {[](Seen& seen) {
+          seen.leadership_state.leader.reset();
+          for (auto& peer : seen.log.peers) peer.state = "quarantined";
+        },
+        "unavailable/unknown: critical no leader 10.0.0.1:5050, warning "
+        "quarantined 10.0.0.2:5050, warning quarantined 10.0.0.3:5050,",
+        "knows no leader", "too few masters may still vote"},
        // Elected in ZooKeeper; what the log says is older, or nothing.
        {[](Seen& seen) { seen.leadership_state.log_leader_id = "id9"; },
         "unavailable/unknown: critical recovering 10.0.0.1:5050,",
