@@ -113,6 +113,8 @@ void AppendQueue::MarkMissing(const witness::Changes& missing,
 std::string AppendQueue::PayloadOf(const PendingAppend& truncation) const {
   Truncation payload;
   payload.set_to(truncation.to);
+  if (const auto term = applier_.term(); term && truncation.to > 0)
+    *payload.mutable_term() = *term;
   if (truncation.losses) *payload.mutable_usage() = *truncation.losses;
   if (truncation.changes == 0 && truncation.declaration == Declaration::kNone) {
     if (!truncation.losses &&

@@ -167,6 +167,10 @@ void Applier::MutateOnAccept(const Write& write) {
 void Applier::ApplyTruncation(uint64_t position, const EntryProto& entry) {
   Truncation truncation;
   CHECK(truncation.ParseFromString(entry.payload(0)));
+  // A replica that has started above that LEADER entry could not tell two
+  // histories apart otherwise.
+  if (truncation.has_term() && terms_.empty())
+    terms_[truncation.term().epoch()] = truncation.term().checksum();
   TruncateTo(std::min(truncation.to(), position) +
              (Mutated(Bug::kTruncatesMore) ? 1 : 0));
 }

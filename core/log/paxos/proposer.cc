@@ -321,7 +321,7 @@ void Proposer::Decide(Output* out) {
   leader->set_type(LEADER);
   leader->add_payload(me_);
   BallotProto ballot = ToProto(ballot_);
-  if (boot_nonce_ && members_.size() == 1) ballot.set_boot_nonce(*boot_nonce_);
+  if (boot_nonce_) ballot.set_boot_nonce(*boot_nonce_);
   leader->add_payload(ballot.SerializeAsString());
   WriteEntry(std::move(leader), true, out);
 }

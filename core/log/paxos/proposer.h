@@ -69,7 +69,7 @@ class Proposer {
   Proposer(MemberId me, std::vector<MemberId> members, Ballot ballot,
            uint64_t learned_upto);
 
-  // Distinguishes the LEADER entry of an only member from those of its copies.
+  // Distinguishes the LEADER entry from that of a copied or reverted member.
   void set_boot_nonce(uint64_t nonce) { boot_nonce_ = nonce; }
 
   void Start(Output* out);

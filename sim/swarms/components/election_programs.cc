@@ -1,6 +1,5 @@
 #include "sim/swarms/components/election_programs.h"
 
-#include <chrono>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -10,8 +9,6 @@
 
 namespace quorate::sim {
 namespace {
-
-constexpr io::Duration kLongestExit = std::chrono::milliseconds(200);
 
 mesos::v1::MasterInfo MasterNamed(const std::string& id) {
   mesos::v1::MasterInfo info;
@@ -73,18 +70,13 @@ void ElectionMember::OnLeader(
 
 void ElectionMember::OnElected() {
   run_.world.Note(id_, "is elected", uint64_t{0});
-  if (std::exchange(elected_, true) || is_deposed_) Fail("is elected twice");
+  if (std::exchange(elected_, true)) Fail("is elected twice");
   if (leader_ != id_) Fail("is elected, and names another leader");
 }
 
 void ElectionMember::OnDeposed(const absl::Status& reason) {
   if (!std::exchange(elected_, false)) Fail("is deposed without leading");
-  // A server may keep its contender while it ends its work.
-  exit_ = environment_.clock().RunAfter(
-      environment_.random().Between({}, kLongestExit), [this, reason] {
-        environment_.Exit(io::kExitLostLeadership, reason.message());
-      });
-  is_deposed_ = true;
+  environment_.Exit(io::kExitLostLeadership, reason.message());
 }
 
 void ElectionMember::OnElectionProblem(const std::string& message) {

@@ -57,8 +57,6 @@ class ElectionMember final : public Program,
   ElectionRun& run_;
   const std::string id_;
   bool elected_ = false;
-  bool is_deposed_ = false;
-  io::Timer exit_;
   bool has_record_problem_ = false;
   std::optional<std::string> leader_;
   std::string problem_;

@@ -549,7 +549,8 @@ Plan DrawMembersPlan(uint64_t seed) {
   plan.Add({"interference", Plan::Kind::kOption, random->Below(2), 0, 1});
   const uint64_t reverts = random->Below(4) == 0 ? 2 + random->Below(12) : 0;
   plan.Add({"reverts", Plan::Kind::kStrength, reverts, 0, 50});
-  plan.Add({"idle", Plan::Kind::kOption, random->Below(2), 0, 1});
+  plan.Add({"unused", Plan::Kind::kOption, random->Below(2), 0, 1});
+  plan.Add({"turns", Plan::Kind::kOption, random->Below(2), 0, 1});
   return plan;
 }
 
@@ -562,7 +563,8 @@ void RunMembersSwarm(World& world, const Plan& plan) {
                         {.truncates = plan.at("truncations") != 0,
                          .is_founded = plan.at("founded") != 0,
                          .host_decides = plan.at("host-decides") != 0,
-                         .is_idle = plan.at("idle") != 0});
+                         .is_unused = plan.at("unused") != 0,
+                         .takes_turns = plan.at("turns") != 0});
   MembersSwarm(world, plan).Run();
 }
 

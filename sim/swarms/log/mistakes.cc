@@ -23,9 +23,12 @@ class FallibleOperator {
  public:
   FallibleOperator(World& world, io::Random& choices,
                    const MistakeOptions& options)
-      : world_(world), choices_(choices), log_(world) {
+      : world_(world),
+        choices_(choices),
+        takes_turns_(options.takes_turns),
+        log_(world) {
     if (options.truncates) log_.BeginTruncations();
-    if (options.is_idle) log_.WriteOnlyWhenSettled();
+    if (options.is_unused) log_.OmitUsageMarks();
     if (options.is_founded && options.host_decides) log_.LetHostsDecide();
   }
 
@@ -166,6 +169,22 @@ class FallibleOperator {
     return {i};
   }
 
+  // Two majorities take turns, and their common member forgets the first.
+  Hosts RevertBetweenMajorities() {
+    const int common = size_ / 2;
+    const auto run_only = [this](int first, int last) {
+      for (int i = 0; i < size_; ++i) log_.Stop(i);
+      for (int i = first; i <= last; ++i) log_.Start(i, Right());
+      world_.RunFor(choices_.Between(3s, 8s));
+    };
+    const FileSystem::NodePtr snapshot = log_.Snapshot(common);
+    run_only(0, common);
+    log_.Revert(common, snapshot);
+    run_only(common, size_ - 1);
+    for (int i = 0; i < common; ++i) StartMistaken(i, Right());
+    return Right().peers;
+  }
+
   Hosts StartWithDefaults() {
     const int i = AnyOf(size_);
     if (!OneIn(4)) log_.Wipe(i);
@@ -209,7 +228,7 @@ class FallibleOperator {
     const uint64_t kind = choices_.Below(6);
     world_.Note("operator", "makes mistake", kind);
     if (kind <= 1) return Clone();
-    if (kind == 2) return Revert();
+    if (kind == 2) return takes_turns_ ? RevertBetweenMajorities() : Revert();
     if (kind == 3) return StartWithDefaults();
     return kind == 4 ? MistypeFlags() : RecoverSeveral();
   }
@@ -295,6 +314,7 @@ class FallibleOperator {
 
   World& world_;
   io::Random& choices_;
+  const bool takes_turns_;
   OperatedLog log_;
   int size_ = 1;  // The operator wants the log on that many of the first hosts.
   bool may_isolate_ = true;

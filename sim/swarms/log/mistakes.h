@@ -28,7 +28,9 @@ struct MistakeOptions {
   // The operator moves, clones and reverts that host.
   bool is_founded = false;
   bool host_decides = false;  // See OperatedLog::LetHostsDecide.
-  bool is_idle = false;       // See OperatedLog::WriteOnlyWhenSettled.
+  bool is_unused = false;     // See OperatedLog::OmitUsageMarks.
+  // A member is reverted while it is all that two majorities have in common.
+  bool takes_turns = false;
 };
 void MakeMistakes(World& world, io::Random& choices, uint64_t mistakes,
                   const MistakeOptions& options);

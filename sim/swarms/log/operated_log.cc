@@ -28,7 +28,6 @@ constexpr uint64_t kOperatedReserveBytes = 4 << 10;
 constexpr io::Duration kWriteInterval = std::chrono::milliseconds(250);
 // Links are dialed again, a generation waits for 15 s, and the members change.
 constexpr io::Duration kSettlingTime = std::chrono::seconds(20);
-constexpr io::Duration kWritingTime = std::chrono::seconds(5);
 
 ProcessDisk ToolDisk(Host& host) {
   return ProcessDisk(
@@ -128,13 +127,14 @@ OperatedLog::~OperatedLog() {
 void OperatedLog::WriteEverywhere() {
   next_write_event_ =
       world_.After(kWriteInterval, "write", [this] { WriteEverywhere(); });
-  for (int i = 0; i < kHosts && !is_idle_; ++i) {
+  for (int i = 0; i < kHosts; ++i) {
     if (!up(i) || sites_[i].is_neglected) continue;
     log::LogNode& node = replica(i)->node;
     sites_[i].process->Run([this, i, &node, payload = next_payload_++] {
       if (truncates_) replica(i)->SnapshotAndTruncate();
       if (!may_write(node)) return;
-      const auto request = node.BeginUserRequest("a write");
+      const auto request =
+          has_users_ ? node.BeginUserRequest("a write") : nullptr;
       node.Append(absl::StrCat(payload), [=, this, &node](const auto& at) {
         if (!at.ok()) return;
         writes_.push_back(
@@ -362,9 +362,6 @@ void OperatedLog::Settle() {
   world_.After(std::chrono::milliseconds(1), "all links work",
                [this] { network_.ClearAllFaults(); });
   world_.RunFor(kSettlingTime);
-  if (!std::exchange(is_idle_, false)) return;
-  world_.RunFor(kWritingTime);
-  is_idle_ = true;
 }
 
 void OperatedLog::Check() {
@@ -382,9 +379,7 @@ void OperatedLog::Check() {
     }
     if (up(i)) CheckStatus(i, writers.contains(i));
   }
-  const bool was_idle = std::exchange(is_idle_, false);
   CheckLastingCuts();
-  is_idle_ = was_idle;
 }
 
 // A replica that has run alone, and waits since it has seen its cluster, must

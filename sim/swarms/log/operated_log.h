@@ -86,10 +86,9 @@ class OperatedLog {
   void LetHostsDecide() { hosts_decide_ = true; }
   // From now on, leaders write snapshots and truncate, as masters do.
   void BeginTruncations() { truncates_ = true; }
-
-  // From now on, the client writes only in the last seconds of Settle. Two
-  // histories then differ in nothing but their elections when they meet.
-  void WriteOnlyWhenSettled() { is_idle_ = true; }
+  // From now on, no user has asked for the writes, as for the states of tasks.
+  // Only their elections then tell two histories apart.
+  void OmitUsageMarks() { has_users_ = false; }
 
   // Fails the run, and reports the replicas and the operator's steps.
   void Fail(const std::string& cause);
@@ -135,7 +134,7 @@ class OperatedLog {
   Network network_;
   bool hosts_decide_ = false;
   bool truncates_ = false;
-  bool is_idle_ = false;
+  bool has_users_ = true;
   std::string steps_;
   uint64_t next_payload_ = 0;
   uint64_t next_write_event_ = 0;
