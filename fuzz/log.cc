@@ -2,7 +2,8 @@
 // replica/steps.h. Besides libFuzzer's flags, the program takes:
 //
 //   --report=DIRECTORY  reports as in replica/report.h
-//   --verbose           also shows libFuzzer's output
+//   --verbose           also shows libFuzzer's output, or the replicas' logs in
+//                       a replay
 //   --replay=FILE       prints the transcript of one input
 //   --mutation=NAME     enables a planted bug
 
@@ -102,7 +103,10 @@ std::vector<std::string> TakeOwnFlags(int argc, char** argv) {
 #ifdef ABSL_HAVE_ADDRESS_SANITIZER
   options.replay_flags += " --sanitize";
 #endif
-  if (!replayed.empty()) std::exit(Replay(replayed));
+  if (!replayed.empty()) {
+    if (options.verbose) FLAGS_minloglevel = google::GLOG_INFO;
+    std::exit(Replay(replayed));
+  }
   // The user's flags come later, and override these.
   rest.insert(rest.begin() + 1,
               {absl::StrCat("-max_len=", kMaxSteps * kStepBytes),

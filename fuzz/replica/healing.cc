@@ -93,7 +93,9 @@ void SteppedLog::CheckRemoval(int leader) {
   }
 }
 
-// A request that has had its effect changes nothing, however late it comes.
+// A request that has had its effect changes nothing, however late it comes. A
+// ballot above the leader's has had none, because its recipient did not vote
+// yet, and rightly ends the term.
 void SteppedLog::CheckLateRequests() {
   world_.RunFor(4s);  // An earlier election or change ends.
   const int leader = sim::AskForLeader(log_);
@@ -101,8 +103,7 @@ void SteppedLog::CheckLateRequests() {
   const log::LogStatus before = log_.status(leader);
   if (before.metrics.at("log/members_changing") != 0) return;
   Say("the earlier requests arrive again");
-  for (size_t i = 0, count = mailbox_.requests(); i < count; ++i)
-    mailbox_.RepeatRequest(i);
+  mailbox_.RepeatRequestsBelow(before.promised_round);
   world_.RunFor(1s);
   if (log_.Leaders() != std::vector{leader} ||
       log_.status(leader).epoch != before.epoch)

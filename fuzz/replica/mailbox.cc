@@ -214,6 +214,14 @@ std::string Mailbox::RepeatRequest(size_t choice) {
   return Describe(message);
 }
 
+void Mailbox::RepeatRequestsBelow(uint64_t round) {
+  for (const Message& message : requests_) {
+    if (message.kind != kKinds<Kind::kPromise> ||
+        Parse(message.payload).promise().ballot().round() < round)
+      Deliver(message);
+  }
+}
+
 std::string Mailbox::Describe(const Message& message) {
   const int kind = Parse(message.payload).kind_case();
   return absl::StrCat(

@@ -43,7 +43,8 @@ class Mailbox {
   std::string Duplicate(size_t choice);
   // As Duplicate, for a request of any age.
   std::string RepeatRequest(size_t choice);
-  size_t requests() const { return requests_.size(); }
+  // Repeats all of them, except for requests for promises from that round on.
+  void RepeatRequestsBelow(uint64_t round);
 
   // Whether writes lose the fields that only save other messages.
   bool omits_optional_fields = false;

@@ -171,6 +171,14 @@ std::vector<std::string> Demand::MissingForMajority(
 
 bool Demand::Named(const log::LogStatus& view) {
   const std::string& explanation = view.explanation;
+  const auto names_position = [&](uint64_t position) {
+    return absl::StrContains(absl::StrCat(explanation, " "),
+                             absl::StrCat("position ", position, " "));
+  };
+  // A replica knows nothing of the members behind its own damaged entry.
+  if (view.members != log_.agreement().members() &&
+      names_position(view.learned_upto))
+    return true;
   std::vector<std::string> members = prognosis_.missing_members;
   if (prognosis_.missing_position) {
     // The log may stop earlier, at an entry that survives but that no replica
@@ -181,11 +189,8 @@ bool Demand::Named(const log::LogStatus& view) {
       if (log_.Quarantined(i)) continue;
       end = std::max(end, log_.progress(i).learned_upto);
     }
-    const uint64_t missing = std::min(end, *prognosis_.missing_position);
-    if (absl::StrContains(absl::StrCat(explanation, " "),
-                          absl::StrCat("position ", missing, " "))) {
+    if (names_position(std::min(end, *prognosis_.missing_position)))
       return true;
-    }
     // Without a majority, no replica gets far enough to miss the entry.
     members = MissingForMajority(log_.agreement().members());
     // The latest change of the members may be among the lost entries.
