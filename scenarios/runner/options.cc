@@ -17,9 +17,8 @@ flags::Program SimProgram() {
           "./dev hunt --report [FILE...]",
       .description =
           "Runs the swarm or scripted scenarios with many seeds, or replays "
-          "one seed. A failure prints its cause, the last events and the "
-          "command "
-          "that replays it.\n\n"
+          "one seed. A failure prints its cause, the steps, faults and "
+          "leaders before it, and the command that replays it.\n\n"
           "Exits with 0 when all passed; 1 when a checker saw a property "
           "violated; 2 for a wrong command line; 3 when a run made no progress "
           "in time; 4 when an expectation of a scenario did not hold; 5 when "

@@ -18,7 +18,8 @@ namespace quorate::sim::stack::model {
 namespace {
 
 constexpr io::Duration kTimeToWitness = 3s;
-constexpr io::Duration kTimeToNotice = 60s;
+constexpr io::Duration kTimeToElect = 60s;
+constexpr io::Duration kTimeToNotice = 10s;
 
 // One log, and a change of it that the model does not otherwise know.
 struct WatchedLog {
@@ -114,22 +115,41 @@ Verdict Judge(Model& m, const WatchedLog& log, const std::string& name) {
   return Verdict::kSilent;
 }
 
-// A log with disks of different moments may also have no leader.
-void CheckVerdict(Model& m, const WatchedLog& log, const std::string& name) {
-  Verdict verdict = Verdict::kSilent;
-  const io::Instant end = m.now() + kTimeToNotice;
-  m.checks.Await(
-      "no witnessed change is lost without a report", 2 * kTimeToNotice, [&] {
-        verdict = Judge(m, log, name);
-        if (verdict == Verdict::kSilent && (!log.is_mixed || m.now() < end))
-          return log.servers[0].part + " neither leads nor reports a loss";
-        return verdict == Verdict::kLost && MustLast(log)
-                   ? "the leader of " + log.servers[0].part + " lacks it"
-                   : "";
+bool AreAgentsRegistered(Model& m) {
+  return std::ranges::all_of(
+      m.stack.product.cluster.agents(), [](AgentNode* agent) {
+        return agent->role() != nullptr && agent->role()->registered();
       });
+}
+
+// Members that notice the revert of a peer take away its vote.
+bool HasLostVotes(const WatchedLog& log) {
+  return log.is_mixed &&
+         std::ranges::any_of(log.servers, [](const LogServer& each) {
+           return each.node->running() && each.Metric("log/quarantined") != 0;
+         });
+}
+
+// A leader works until a witness has registered, but no longer.
+void CheckVerdict(Model& m, const WatchedLog& log, const std::string& name) {
+  constexpr char kLaw[] = "no witnessed change is lost without a report";
+  const std::string& part = log.servers[0].part;
+  Verdict verdict = Verdict::kSilent;
+  const io::Instant end = m.now() + kTimeToElect;
+  io::Instant unaware_at = m.now();
+  m.checks.Await(kLaw, 2 * kTimeToElect, [&]() -> std::string {
+    verdict = Judge(m, log, name);
+    if (verdict == Verdict::kSilent || !AreAgentsRegistered(m))
+      unaware_at = m.now();
+    if (verdict == Verdict::kSilent && (!HasLostVotes(log) || m.now() < end))
+      return part + " neither leads nor reports a loss";
+    if (verdict != Verdict::kLost || !MustLast(log)) return "";
+    const std::string deviation = "the leader of " + part + " lacks it";
+    m.checks.Always(kLaw, m.now() - unaware_at < kTimeToNotice, deviation);
+    return deviation;
+  });
   m.checks.Always("only a log that was reverted reports a loss",
-                  verdict != Verdict::kReported || log.is_reverted,
-                  log.servers[0].part);
+                  verdict != Verdict::kReported || log.is_reverted, part);
 }
 
 // Returns whether the log leads. It must, unless its disks are mixed.
