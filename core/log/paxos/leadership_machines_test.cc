@@ -418,7 +418,9 @@ class Changing final : public Actor {
       Request(words, &out);
     } else if (words[0] == "chosen") {
       learned_ = stored_ = Number(words[2]) + 1;
-      membership_->OnChosenConfig(now_, Number(words[2]), proposed_, &out);
+      membership_->OnChosenConfig(
+          now_, Number(words[2]),
+          Has(words, "as") ? ConfigOf(After(words, "as")) : proposed_, &out);
       membership_->OnLearned(learned_);
     } else if (words[0] == "crowd") {
       for (uint64_t number = 0; number < Number(words[1]); ++number) {

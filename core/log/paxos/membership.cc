@@ -422,8 +422,11 @@ void Membership::Advance(io::Instant now, Output* out) {
 void Membership::OnChosenConfig(io::Instant now, uint64_t position,
                                 const Config& config, Output* out) {
   config_ = config;
-  config_position_ = position;
-  if (!pending_ || pending_->step != Step::kProposed) return;
+  const bool is_new = std::exchange(config_position_, position) < position;
+  // A deposed leader may get its successor's members before it notices.
+  if (!pending_ || pending_->step != Step::kProposed || !is_new ||
+      MembersOf(config) != MembersOf(pending_->target))
+    return;
   pending_->step = Step::kSettling;
   pending_->position = position;
   out->barrier = true;
