@@ -378,6 +378,22 @@ SCENARIO(ZooKeeper, AnAgentThatCannotReachItKeepsItsTasks) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
+// The only other master restarts without ZooKeeper, and so knows no peer. The
+// leader keeps its link to that master when the old session expires.
+SCENARIO(ZooKeeper, AFollowerWithoutItKeepsTheLeadersMajority) {
+  Cluster c(world, {.masters = 3, .quorum = 2, .agents = 1});
+  MasterNode& leader = c.AwaitLeader(60s);
+  c.AwaitRegistered(leader, 60s);
+  std::vector<MasterNode*> standbys = c.masters();
+  std::erase(standbys, &leader);
+  c.Cut({*standbys[0]}, ZooKeepers(c));
+  standbys[0]->Kill();
+  standbys[0]->Restart();
+  world.RunFor(3 * kSession);
+  standbys[1]->PowerOff();
+  EXPECT_THROUGHOUT(leader.leads(), 1min);
+}
+
 // A standby loses its session and campaigns again without any other effect. It
 // leads when its turn comes.
 SCENARIO(ZooKeeper, AStandbyThatLosesItsSessionCampaignsAgain) {

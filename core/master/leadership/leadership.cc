@@ -323,7 +323,14 @@ void Leadership::OnMembers(const std::optional<election::Members>& members) {
   // While the members are unknown, the previous ones are the best guess, and
   // harmless.
   if (!members) return;
-  found_replicas_.clear();
+  // A member that has lost only its session may be the leader's majority.
+  const log::LogStatus log = registrar_.log().status();
+  std::erase_if(found_replicas_, [&log](const io::Endpoint& replica) {
+    return std::ranges::none_of(log.peers, [&](const auto& peer) {
+      return peer.member && peer.state != "silent" &&
+             peer.address == replica.ToString();
+    });
+  });
   for (const auto& [sequence, content] : *members) {
     absl::string_view address = content;
     absl::ConsumePrefix(&address, kReplicaPrefix);
@@ -333,7 +340,8 @@ void Leadership::OnMembers(const std::optional<election::Members>& members) {
                    << ": " << peer.status();
       continue;
     }
-    found_replicas_.push_back(*peer);
+    if (std::ranges::count(found_replicas_, *peer) == 0)
+      found_replicas_.push_back(*peer);
   }
   SetPeers();
 }
