@@ -262,6 +262,14 @@ class Images final : public io::Images, private Backend {
     return absl::StrCat(spec.blob_directory, "/sha256/", HexDigest(content));
   }
 
+  // Like skopeo, this keeps an unfinished blob in the layout's directory.
+  absl::Status PutBlob(const io::PullSpec& spec, const std::string& content) {
+    const std::string unfinished = spec.layout_directory + "/oci-put-blob";
+    RETURN_IF_ERROR(disk_.MakeDirectories(spec.layout_directory));
+    RETURN_IF_ERROR(disk_.WriteFileDurably(unfinished, content));
+    return disk_.Rename(unfinished, BlobPath(spec, content));
+  }
+
   absl::Status WriteLayout(const io::PullSpec& spec, const Remote::Image& image,
                            const std::set<std::string>& skipped) {
     const auto path = std::bind_front(BlobPath, std::cref(spec));
@@ -269,10 +277,10 @@ class Images final : public io::Images, private Backend {
     for (const std::string& layer : image.layers) {
       if (skipped.contains(layer) || disk_.Stat(path(layer)).ok()) continue;
       ++remote_.layer_downloads[layer];
-      status.Update(disk_.WriteFileDurably(path(layer), layer));
+      status.Update(PutBlob(spec, layer));
     }
     for (const std::string& document : {ConfigOf(image), ManifestOf(image)}) {
-      status.Update(disk_.WriteFileDurably(path(document), document));
+      status.Update(PutBlob(spec, document));
     }
     status.Update(WriteFile(spec.layout_directory + "/index.json",
                             absl::StrCat(R"({"manifests":[)",
