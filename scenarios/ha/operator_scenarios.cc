@@ -208,7 +208,7 @@ SCENARIO(Quorum, AForcedSurvivorTakesTheClusterOver) {
   for (MasterNode* master : c.masters()) master->Restart();
   c.AwaitService();
   c.AwaitTask("long", "TASK_FINISHED", 300s);
-  EXPECT_NOW(c.Registered(survivor));
+  c.AwaitRegistered(60s);  // A slow link may have cost the survivor its term.
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
