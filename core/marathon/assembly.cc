@@ -74,6 +74,18 @@ void Assembly::OnChange(const Change& change) {
   projects_.history.OnChange(change);
 }
 
+void Assembly::OnSubmitted(const Submitted& submitted) {
+  const Purpose& purpose = submitted.change->purpose;
+  if (!purpose.requester) return;
+  if (purpose.kind == Purpose::Kind::kFiles ||
+      purpose.kind == Purpose::Kind::kCommit)
+    projects_.RenewDeadlines(purpose.project);
+  if (purpose.kind == Purpose::Kind::kRollback)
+    operations_.stored.TrackRollback(purpose.subject, submitted.deployment_id);
+  projects_.history.OnRequest(*submitted.change);
+  projects_.commits.OnRequest(submitted);
+}
+
 void Assembly::OnDeploymentEnded(const DeploymentPlan& plan,
                                  DeploymentOutcome::Result result) {
   projects_.history.OnDeploymentEnded(plan, result);
@@ -105,13 +117,6 @@ bool Assembly::OnStatus(const mesos::v1::TaskStatus& status) {
 
 void Assembly::OnAgents(const volumes::Report& report) {
   volumes_.transfers.OnAgents(report);
-}
-
-void Assembly::OnAnswer(const std::string& agent_id,
-                        const volumes::Answer& answer) {
-  projects_.image_lookups.OnAnswer(agent_id, answer);
-  projects_.path_lookups.OnAnswer(agent_id, answer);
-  volumes_.transfers.OnAnswer(agent_id, answer);
 }
 
 void Assembly::CheckInvariants(Invariants& check) const {

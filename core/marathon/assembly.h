@@ -45,6 +45,7 @@ class Assembly final : private EngineListener {
 
   void OnRecovered() override;
   void OnChange(const Change& change) override;
+  void OnSubmitted(const Submitted& submitted) override;
   void OnDeploymentEnded(const DeploymentPlan& plan,
                          DeploymentOutcome::Result result) override;
   void OnEndOfTurn() override;
@@ -54,8 +55,6 @@ class Assembly final : private EngineListener {
   void OnOffer(OfferSlot& slot, const MatchContext& match) override;
   bool OnStatus(const mesos::v1::TaskStatus& status) override;
   void OnAgents(const volumes::Report& report) override;
-  void OnAnswer(const std::string& agent_id,
-                const volumes::Answer& answer) override;
   void CheckInvariants(Invariants& check) const override;
 
   store::Store& store_;

@@ -59,6 +59,22 @@ SCENARIO(History, ARollbackToAnEqualVersionDecidesTheNextOne) {
   EXPECT_NOW(ReleasesOfWeb(s) == "1");
 }
 
+SCENARIO(History, AServiceReturnsToAnEqualRevision) {
+  Stall s(world);
+  std::string second;
+  for (const int release : {1, 2, 3, 2}) {
+    s.Expect(s.Run(WithRelease(release, "init: false"), {}), true, "succeeded");
+    if (release != 2 || !second.empty()) continue;
+    const auto web = s.stack.mesos.Marathon({.target = "/v2/apps/stall/web"});
+    REQUIRE_NOW(web.ok());
+    second = std::string((*web)["app"]["version"].AsString());
+  }
+  s.Expect(s.stack.mesos.Run("rollback stall/web " + second), true,
+           "succeeded");
+  s.Expect(s.stack.mesos.Run("rollback stall/web"), true, "succeeded");
+  EXPECT_NOW(ReleasesOfWeb(s) == "1");
+}
+
 SCENARIO(History, ScalingDisplacesNoRevision) {
   Stall s(world);
   const std::string keys = "deploy: {update_config: {monitor: 1s}}";

@@ -348,9 +348,7 @@ SCENARIO(Rollback, AnImportedProjectReturnsToTheNumbersThatRan) {
 
 SCENARIO(Rollback, ItReturnsToAnInterruptedVersionThatARestartHasCompleted) {
   ProjectCluster c(world);
-  const auto config = [&] {
-    return c.workload("/shop/web").active->last_config_change_at;
-  };
+  const auto config = [&] { return c.workload("/shop/web").active->config; };
   c.Finish(c.Deploy({{"web", 1}}));
   c.Cancel(c.Deploy({{"web", 2}}));
   // Neither an unfinished restart nor a rollback shows that the version works.

@@ -124,7 +124,7 @@ TEST_F(CatalogTest, RevertKeepsOldInstancesUpToDate) {
   EXPECT_EQ(catalog().FindGroup("/g")->dependencies.size(), 1u);
   const RunSpecPtr restored = catalog().FindSpec("/g/a");
   EXPECT_FALSE(ConfigDiffers(*restored, *old));
-  EXPECT_EQ(restored->last_config_change_at, old->last_config_change_at);
+  EXPECT_EQ(restored->config, old->config);
   EXPECT_EQ(restored->version, last_change().version);
 }
 

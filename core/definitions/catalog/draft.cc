@@ -198,14 +198,12 @@ void Draft::SetSpecVersions() {
   for (auto& [id, entry] : change_.specs) {
     if (!entry.after) continue;
     RunSpec spec = *entry.after;
-    if (!restored_.contains(id)) spec.last_config_change_at = change_.version;
+    if (!restored_.contains(id)) spec.config = change_.version;
     const bool same_config =
         entry.before &&
-        (restored_.contains(id)
-             ? spec.last_config_change_at == entry.before->last_config_change_at
-             : !NeedsNewInstances(*entry.before, spec));
-    if (same_config)
-      spec.last_config_change_at = entry.before->last_config_change_at;
+        (restored_.contains(id) ? spec.config == entry.before->config
+                                : !NeedsNewInstances(*entry.before, spec));
+    if (same_config) spec.config = entry.before->config;
     if (same_config && !(PoliciesOf(spec).adopts_settings &&
                          ConfigDiffers(spec, *entry.before))) {
       if (spec.instances == entry.before->instances) {

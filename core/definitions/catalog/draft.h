@@ -37,7 +37,7 @@ class Draft {
   // equals the stored one is not part of the change.
   absl::Status Put(RunSpec spec);
 
-  // Like Put, but the definition keeps its ports and `last_config_change_at`.
+  // Like Put, but the definition keeps its ports and its configuration.
   absl::Status Restore(RunSpec spec);
 
   // Creates or updates a group, and creates missing ancestors.

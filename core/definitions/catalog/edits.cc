@@ -72,7 +72,7 @@ absl::StatusOr<Change> Restart(const Catalog& catalog, const std::string& id,
   const RunSpecPtr stored = catalog.FindSpec(id);
   if (!stored) return Missing(id);
   RunSpec spec = *stored;
-  spec.last_config_change_at = version;
+  spec.config = version;
   Draft draft(catalog, version);
   RETURN_IF_ERROR(draft.Restore(std::move(spec)));
   return std::move(draft).Finish();
@@ -87,7 +87,8 @@ absl::StatusOr<Change> Remove(const Catalog& catalog, const std::string& id,
 }
 
 absl::StatusOr<Change> Revert(const Catalog& catalog, const Change& done,
-                              Version version) {
+                              Version version,
+                              const RevisionLookup& revision_of) {
   Draft draft(catalog, version);
   RemoveCreated(done, draft);
   absl::Status status;
@@ -101,8 +102,11 @@ absl::StatusOr<Change> Revert(const Catalog& catalog, const Change& done,
   }
   RETURN_IF_ERROR(status);
   ASSIGN_OR_RETURN(Change change, std::move(draft).Finish());
+  change.purpose.kind = Purpose::Kind::kUndo;
   for (const auto& [id, entry] : done.specs) {
-    if (entry.before) change.restored_versions[id] = entry.before->version;
+    if (!entry.before || !change.specs.contains(id)) continue;
+    RestoreConfig(*entry.before, change);
+    if (revision_of) change.restored[id].revision = revision_of(*entry.before);
   }
   return change;
 }

@@ -35,13 +35,17 @@ absl::StatusOr<Change> Restart(const Catalog& catalog, const std::string& id,
 absl::StatusOr<Change> Remove(const Catalog& catalog, const std::string& id,
                               Version version);
 
+// The revision that a definition had, or the epoch if that is not kept.
+using RevisionLookup = std::function<Version(const RunSpec&)>;
+
 // Undoes the applied change `done`. A restored definition gets the new
-// `version` but keeps its last_config_change_at, so that surviving instances of
-// the old configuration count as up to date. Groups that `done` created are
-// removed if they are empty. InvalidArgument if later changes conflict with the
-// result, for example by taking an id or by forming a dependency cycle.
+// `version`, but its former configuration and revision. Groups that `done`
+// created are removed if they are empty. InvalidArgument if later changes
+// conflict with the result, for example by taking an id or by forming a
+// dependency cycle.
 absl::StatusOr<Change> Revert(const Catalog& catalog, const Change& done,
-                              Version version);
+                              Version version,
+                              const RevisionLookup& revision_of = nullptr);
 
 // The part of `done` that Revert accepts despite later changes. It has every
 // created or updated app and pod. It may lack the settings of groups, the

@@ -52,7 +52,7 @@ RunSpecPtr ReadStoredSpec(const Field& record) {
   field["version"].Required().Read(spec.version);
   const Field info = field["versionInfo"];
   info["lastScalingAt"].Required().Read(spec.last_scaling_at);
-  info["lastConfigChangeAt"].Required().Read(spec.last_config_change_at);
+  info["lastConfigChangeAt"].Required().Read(spec.config);
   field["claimsSince"].Read(spec.claims_since);
   for (const auto& [claim, since] : field["contestedClaims"].Members()) {
     since.Read(spec.contested_claims[claim]);
@@ -102,6 +102,53 @@ void ReadLine(const Field& field, Change& change) {
     const GroupSpec group = ReadStoredGroup(field);
     GroupChange& entry = change.groups[group.id];
     (line == Line::kGroupBefore ? entry.before : entry.after) = group;
+  }
+}
+
+constexpr absl::string_view kPurposeNames[] = {
+    "edit", "files", "commit", "stop", "start", "rollback", "undo"};
+constexpr absl::string_view kRestoredConfigNames[] = {"none", "earlier",
+                                                      "undone"};
+
+void WriteMeaning(const Change& change, ObjectWriter& out) {
+  const Purpose& purpose = change.purpose;
+  out.Put("kind", NameOf(purpose.kind, kPurposeNames));
+  out.PutIfSet("requester", purpose.requester);
+  out.PutIfSet("subject", purpose.subject).PutIfSet("project", purpose.project);
+  if (purpose.target.number != 0) out.Put("target", purpose.target.number);
+  if (purpose.target.is_partial) out.Put("partial", true);
+  if (change.declares_replicas) out.Put("declaresReplicas", true);
+  out.PutEachIfAny(
+      "restored", change.restored, [](const auto& each, ObjectWriter& item) {
+        item.Put("id", each.first).Put("revision", each.second.revision);
+        item.Put("config", NameOf(each.second.config, kRestoredConfigNames));
+      });
+}
+
+// Returns false if the record has none.
+bool ReadMeaning(const Field& field, Change& change) {
+  Purpose& purpose = change.purpose;
+  field["requester"].Read(purpose.requester);
+  field["subject"].Read(purpose.subject);
+  field["project"].Read(purpose.project);
+  field["target"].Read(purpose.target.number);
+  field["partial"].Read(purpose.target.is_partial);
+  field["declaresReplicas"].Read(change.declares_replicas);
+  for (const Field& item : field["restored"].Items()) {
+    std::string id;
+    item["id"].Required().Read(id);
+    item["revision"].Read(change.restored[id].revision);
+    item["config"].ReadEnum(change.restored[id].config, kRestoredConfigNames);
+  }
+  return field["kind"].ReadEnum(purpose.kind, kPurposeNames);
+}
+
+// Releases up to 3.5 stored no meaning. A configuration that is older than its
+// change was restored.
+void InferRestoredConfigs(Change& change) {
+  for (const auto& [id, entry] : change.specs) {
+    if (entry.after && entry.after->config < change.version)
+      RestoreConfig(*entry.after, change);
   }
 }
 
@@ -157,6 +204,7 @@ absl::StatusOr<GroupSpec> DecodeGroup(absl::string_view bytes) {
 std::string EncodeChange(const Change& change) {
   std::string text = ObjectText([&](ObjectWriter& out) {
     out.Put("format", kFormat).Put("version", change.version);
+    WriteMeaning(change, out);
   });
   for (const auto& [id, entry] : change.specs) {
     if (entry.before) {
@@ -179,17 +227,19 @@ std::string EncodeChange(const Change& change) {
 
 absl::StatusOr<Change> DecodeChange(absl::string_view bytes) {
   Change change;
-  bool is_first = true;
+  bool is_first = true, has_meaning = false;
   for (absl::string_view line : absl::StrSplit(bytes, '\n')) {
     const absl::Status status = Decode(line, [&](const Field& field) {
       if (std::exchange(is_first, false)) {
         field["version"].Required().Read(change.version);
+        has_meaning = ReadMeaning(field, change);
       } else {
         ReadLine(field, change);
       }
     });
     if (!status.ok()) return status;
   }
+  if (!has_meaning) InferRestoredConfigs(change);
   return change;
 }
 

@@ -386,7 +386,7 @@ void WriteSpec(const RunSpec& spec, ObjectWriter& out) {
 void WriteVersionInfo(const RunSpec& spec, ObjectWriter& out) {
   out.Object("versionInfo")
       .Put("lastScalingAt", spec.last_scaling_at)
-      .Put("lastConfigChangeAt", spec.last_config_change_at);
+      .Put("lastConfigChangeAt", spec.config);
 }
 
 std::string SpecToJson(const RunSpec& spec) {

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "core/definitions/catalog/catalog.h"
-#include "core/definitions/catalog/change.h"
+#include "core/definitions/catalog/edits.h"
 #include "core/definitions/spec/rules.h"
 
 namespace quorate::rights {
@@ -44,6 +44,7 @@ struct EditContext {
 
   // An earlier definition of an app or pod. Null if it is not kept.
   std::function<RunSpecPtr(const std::string& id, Version)> find_version;
+  RevisionLookup revision_of;
   // All changes after a version as one change. Empty if they are not kept.
   std::function<std::optional<Change>(Version)> changes_since;
 

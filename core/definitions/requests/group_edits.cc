@@ -226,7 +226,7 @@ absl::StatusOr<Change> RestoreGroup(const EditContext& context,
   };
   std::erase_if(since->specs, is_outside);
   std::erase_if(since->groups, is_outside);
-  return Revert(context.catalog, *since, context.version);
+  return Revert(context.catalog, *since, context.version, context.revision_of);
 }
 
 }  // namespace

@@ -82,8 +82,7 @@ bool NeedsNewInstances(const RunSpec& before, const RunSpec& after) {
 }
 
 Version SettingsVersionOf(const RunSpec& spec) {
-  return PoliciesOf(spec).adopts_settings ? spec.version
-                                          : spec.last_config_change_at;
+  return PoliciesOf(spec).adopts_settings ? spec.version : spec.config;
 }
 
 }  // namespace quorate::marathon

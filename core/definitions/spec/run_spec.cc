@@ -11,7 +11,7 @@ namespace {
 // A copy without the fields that do not affect a running instance.
 RunSpec ConfigOf(RunSpec spec) {
   spec.instances = 0;
-  spec.version = spec.last_scaling_at = spec.last_config_change_at = Version();
+  spec.version = spec.last_scaling_at = spec.config = Version();
   spec.claims_since = Version();
   spec.contested_claims.clear();
   if (App* app = std::get_if<App>(&spec.body)) {

@@ -86,6 +86,11 @@ struct Pod {
 inline constexpr ResourceSpec kDefaultExecutorResources = {
     .cpus = 0.1, .mem = 32, .disk = 10};
 
+// Identifies the definitions that can share their instances. It is the version
+// of the change or restart that first required those instances. A rollback
+// brings a configuration back with its id; Change::restored says that it did.
+using ConfigId = Version;
+
 struct RunSpec {
   std::string id;
   int instances = 1;
@@ -111,9 +116,9 @@ struct RunSpec {
 
   Version version;
   Version last_scaling_at;
-  // The last change or restart that requires new instances. An instance is up
-  // to date if its definition has the same value here as the current one.
-  Version last_config_change_at;
+  // An instance is up to date if its definition has the same configuration as
+  // the current one. Marathon's API shows it as `lastConfigChangeAt`.
+  ConfigId config;
   // The latest time in `contested_claims`, or the epoch. In the records of
   // earlier releases, which lack that map, this time applies to all claims.
   Version claims_since;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -20,7 +21,6 @@
 #include "core/marathon/http/views/deployments.h"
 #include "core/marathon/ingress/issuer.h"
 #include "core/marathon/ingress/parts.h"
-#include "core/marathon/projects/parts.h"
 #include "core/marathon/volumes/parts.h"
 #include "core/marathon/volumes/routes/files.h"
 #include "core/network/haproxy/problems.h"
@@ -145,8 +145,15 @@ void WriteConsequence(const Consequence& each, ObjectWriter& out) {
   out.Put("id", each.id).Put("message", each.sentence).Put("code", each.code);
 }
 
+bool MovesHeads(const State& state, const Change& change) {
+  return change.purpose.kind == Purpose::Kind::kRollback &&
+         std::ranges::any_of(change.restored, [&](const auto& each) {
+           return state.revisions.at(each.first).head != each.second.revision;
+         });
+}
+
 // With restores=VERSION, the new definition has that version's configuration
-// time, as after the rollback of a deployment, and also its revision.
+// and revision, as after the rollback of a deployment.
 absl::StatusOr<Change> AsRestoration(const Call& call, Change change) {
   const std::optional<std::string> text = call.query.Last("restores");
   if (!text) return change;
@@ -163,11 +170,9 @@ absl::StatusOr<Change> AsRestoration(const Call& call, Change change) {
         "the parameter 'restores' must name a kept version that differs from "
         "this definition at most in its number of instances");
   }
-  change.restored_versions[call.id] = *version;
-  if (entry == change.specs.end() || !entry->second.Restarts()) return change;
-  RunSpec spec = *wanted;
-  spec.last_config_change_at = earlier->last_config_change_at;
-  entry->second.after = std::make_shared<const RunSpec>(std::move(spec));
+  if (entry == change.specs.end()) return change;
+  change.restored[call.id] = {RevisionOf(call.state().revisions, *earlier)};
+  if (entry->second.Restarts()) RestoreConfig(*earlier, change);
   return change;
 }
 
@@ -185,6 +190,7 @@ absl::StatusOr<Admitted> ApiSteps::Admit(const Call& call,
           [&](const std::string& id, Version earlier) {
             return FindVersion(state, id, earlier);
           },
+      .revision_of = std::bind_front(RevisionOf, std::cref(state.revisions)),
       .changes_since =
           [&](Version earlier) { return ChangesSince(state, earlier); },
       .keep_instances = call.query.Flag("keepInstances")};
@@ -225,10 +231,7 @@ http::Response ApiSteps::DryRunResponse(const Call& call,
                        item.Put("codes", admitted.warning_codes.at(own.first));
                      });
     out.PutEachIfAny("consequences", admitted.consequences, WriteConsequence);
-    if (changes_version ||
-        std::ranges::any_of(change.restored_revisions, [&](const auto& each) {
-          return state.revisions.at(each.first).head != each.second;
-        }))
+    if (changes_version || MovesHeads(state, change))
       out.Put("changesRevisions", true);
     out.Put("volumeRetentionSeconds",
             call.engine.options().volume_retention / std::chrono::seconds(1));
@@ -244,10 +247,7 @@ http::Response ApiSteps::Acknowledge(const Call& call,
                                      const Render& render,
                                      const SentencesById& of_admission) const {
   PublishWhenDurable(call, submitted.change);
-  call.projects.history.OnRequest(*submitted.change,
-                                  call.request.principal.value_or(""));
   http::Response response = render(submitted);
-  call.projects.commits.OnChange(*submitted.change, submitted.deployment_id);
   response.headers.Set("Marathon-Deployment-Id", submitted.deployment_id);
   const WarningsById warnings = Joined(
       of_admission,

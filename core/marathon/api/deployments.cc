@@ -85,7 +85,10 @@ http::Response DeleteDeployment(const Call& call) {
   for (const auto& [id, entry] : change.specs) allowed.Update(Affect(call, id));
   if (rolls_back) allowed.Update(CheckChange(call, Inverse(change)));
   if (!allowed.ok()) return ErrorResponse(allowed);
-  if (rolls_back) return Acknowledge(call, call.engine.RollBack(call.name));
+  if (rolls_back)
+    return Acknowledge(
+        call,
+        call.engine.RollBack(call.name, PurposeOf(call, Purpose::Kind::kUndo)));
   const absl::Status status = call.engine.Cancel(call.name);
   return status.ok() ? EmptyResponse(202) : ErrorResponse(status);
 }

@@ -69,9 +69,10 @@ absl::Status CancelCommit(const Call& call, const records::Operation& commit) {
         client::kTooLateCode,
         absl::FailedPreconditionError("The commit's deployment has ended"));
   RETURN_IF_ERROR(CheckChange(call, Inverse(*running->second.plan->change)));
-  RETURN_IF_ERROR(call.engine.RollBack(commit.deployment()).status());
-  call.projects.commits.OnRollback(commit.subject());
-  return absl::OkStatus();
+  return call.engine
+      .RollBack(commit.deployment(),
+                PurposeOf(call, Purpose::Kind::kUndo, commit.subject()))
+      .status();
 }
 
 absl::Status CancelById(const Call& call, const std::string& id) {

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/match.h"
@@ -15,6 +16,7 @@
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/planning/tasks/ids.h"
+#include "io/status_macros.h"
 
 namespace quorate::marathon::handlers {
 namespace {
@@ -104,10 +106,10 @@ class Targets {
         return MessageResponse(
             400, "You cannot use scale and wipe at the same time.");
       const Intent intent = IntentOf(call_);
-      const auto admit = [&](const Change& change) {
-        return Admit(
-                   call_, [&](const EditContext&) { return change; }, intent)
-            .status();
+      const auto admit = [&](const Change& change) -> absl::StatusOr<Change> {
+        const auto edit = [&](const EditContext&) { return change; };
+        ASSIGN_OR_RETURN(Admitted admitted, Admit(call_, edit, intent));
+        return std::move(admitted.change);
       };
       return Acknowledge(
           call_, engine.KillAndScale(instances, intent.force == true, admit));

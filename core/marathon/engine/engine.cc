@@ -18,6 +18,7 @@
 #include "core/marathon/engine/agents/secret_watch.h"
 #include "core/marathon/engine/context/call_queue.h"
 #include "core/marathon/engine/context/context.h"
+#include "core/marathon/engine/context/inquiry.h"
 #include "core/marathon/engine/context/private_messages.h"
 #include "core/marathon/engine/context/recorder.h"
 #include "core/marathon/engine/deployments/deployer.h"
@@ -127,7 +128,8 @@ class Engine::Core final : public scheduler::Scheduler,
     tracker.set_calls(&calls);
     tracker.Recover();
     reservations.Recover();
-    deployer.set_on_end(
+    deployer.set_observers(
+        std::bind_front(&EngineListener::OnSubmitted, listener),
         std::bind_front(&EngineListener::OnDeploymentEnded, listener));
     deployer.Recover();
     listener->OnRecovered();
@@ -193,30 +195,31 @@ class Engine::Core final : public scheduler::Scheduler,
   scheduler::Driver driver;
   CallQueue calls;
   MessageDispatcher messages;
+  Inquiries inquiries{context, calls};
   AgentWatch agent_watch{context, calls, *this};
   Killer killer;
   Reconciler reconciler;
   OfferDemand demand;
   Tracker tracker;
-  SocketWatch sockets{context, calls, killer};
+  SocketWatch sockets{context, calls, inquiries, killer};
   Reservations reservations;
   NamedVolumes named_volumes{context, calls, demand, tracker};
   VolumeSurvey volume_survey{context, calls, demand, named_volumes};
   StrandedResidents stranded;
   Maintenance maintenance;
   HostShutdowns shutdowns{context, calls, maintenance};
-  WrittenFiles written_files{context, calls};
+  WrittenFiles written_files{context, inquiries};
   Launcher launcher;
   RouteWatch routes{context};
   Deployer deployer;
-  ServiceWatch services{context, calls, tracker, routes,
+  ServiceWatch services{context, inquiries, tracker, routes,
                         std::bind_front(&Deployer::OnExpired, &deployer)};
-  RunWitness witness{context, calls};
+  RunWitness witness{context, inquiries};
   NetworkPublisher network{context, calls};
   AgentCoverage coverage{context, agent_watch, demand};
   Supervisor supervisor;
   EarlyStops early_stops{context, calls};
-  EarlyPulls early_pulls{context, calls};
+  EarlyPulls early_pulls{context, inquiries};
   SecretWatch secret_watch{context, calls};
   RoomRequests room{context, calls, launcher};
 };
@@ -246,15 +249,7 @@ void Engine::Core::RouteMessages() {
   messages.FromAgent<wire::PowerOffNotice>(
       wire::kPowerOff, bind_front(&HostShutdowns::OnNotice, &shutdowns));
   messages.FromAgent<volumes::Answer>(
-      volumes::kInquiryChannel,
-      [this](const std::string& agent_id, const volumes::Answer& answer) {
-        early_pulls.OnAnswer(agent_id, answer);
-        written_files.OnAnswer(agent_id, answer);
-        sockets.OnAnswer(agent_id, answer);
-        services.OnAnswer(agent_id, answer);
-        witness.OnAnswer(agent_id, answer);
-        listener->OnAnswer(agent_id, answer);
-      });
+      volumes::kInquiryChannel, bind_front(&Inquiries::OnAnswer, &inquiries));
 }
 
 void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
@@ -367,6 +362,7 @@ EngineParts Engine::parts() {
           .store = core_->stored,
           .calls = core_->calls,
           .messages = core_->messages,
+          .inquiries = core_->inquiries,
           .agents = core_->agent_watch,
           .demand = core_->demand,
           .killer = core_->killer,
@@ -433,8 +429,9 @@ absl::Status Engine::Cancel(const std::string& deployment_id) {
   return core_->deployer.Cancel(deployment_id);
 }
 
-absl::StatusOr<Submitted> Engine::RollBack(const std::string& deployment_id) {
-  return core_->deployer.RollBack(deployment_id);
+absl::StatusOr<Submitted> Engine::RollBack(const std::string& deployment_id,
+                                           const Purpose& purpose) {
+  return core_->deployer.RollBack(deployment_id, purpose);
 }
 
 absl::Status Engine::Promote(const std::string& id, bool force) {
@@ -482,7 +479,7 @@ void Engine::Wipe(const std::vector<std::string>& instance_ids) {
 
 absl::StatusOr<Submitted> Engine::KillAndScale(
     const std::vector<const Instance*>& instances, bool force,
-    const std::function<absl::Status(const Change&)>& admit) {
+    const std::function<absl::StatusOr<Change>(const Change&)>& admit) {
   std::map<std::string, int> counts;
   std::set<std::string> seen;
   for (const Instance* instance : instances) {
@@ -516,9 +513,8 @@ absl::StatusOr<Submitted> Engine::KillAndScale(
   }
   absl::StatusOr<Submitted> submitted = Submit(
       [&](const Catalog& catalog, Version version) -> absl::StatusOr<Change> {
-        absl::StatusOr<Change> change = Scale(catalog, counts, version);
-        if (change.ok() && admit) RETURN_IF_ERROR(admit(*change));
-        return change;
+        ASSIGN_OR_RETURN(const Change change, Scale(catalog, counts, version));
+        return admit(change);
       },
       force);
   if (submitted.ok()) Kill(instances);

@@ -103,7 +103,8 @@ class Engine {
   absl::Status Cancel(const std::string& deployment_id);
   // Ends a deployment and starts the reverse one. NotFound, or the errors of
   // Revert.
-  absl::StatusOr<Submitted> RollBack(const std::string& deployment_id);
+  absl::StatusOr<Submitted> RollBack(const std::string& deployment_id,
+                                     const Purpose& purpose);
 
   // Lets the upgrade of `id` continue past its canaries. NotFound;
   // FailedPrecondition if it has none, or if they are not all available and
@@ -122,11 +123,11 @@ class Engine {
   // Releases the reservations with these ids, which destroys their volumes. The
   // caller also kills their instances. Other ids are ignored.
   void Wipe(const std::vector<std::string>& instance_ids);
-  // Like Kill, but scales their apps and pods down. Errors as for Submit,
-  // and those of `admit` if it is set.
+  // Like Kill, but scales their apps and pods down with the change that `admit`
+  // returns. Errors as for Submit, and those of `admit`.
   absl::StatusOr<Submitted> KillAndScale(
       const std::vector<const Instance*>& instances, bool force,
-      const std::function<absl::Status(const Change&)>& admit = nullptr);
+      const std::function<absl::StatusOr<Change>(const Change&)>& admit);
 
   // Adds the record of a reservation from another cluster, and returns it. It
   // launches nothing unless `instances` asks for more than runs. A repeated

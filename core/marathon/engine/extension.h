@@ -13,9 +13,8 @@ namespace mesos::v1 {
 class TaskStatus;
 }
 namespace quorate::volumes {
-class Answer;
 class Report;
-}  // namespace quorate::volumes
+}
 
 namespace quorate::marathon {
 
@@ -23,6 +22,7 @@ class AgentWatch;
 class CallQueue;
 struct Context;
 class Deployer;
+class Inquiries;
 class Invariants;
 class Killer;
 class Maintenance;
@@ -46,6 +46,7 @@ struct EngineParts {
   const store::Store& store;
   CallQueue& calls;
   MessageDispatcher& messages;
+  Inquiries& inquiries;
   AgentWatch& agents;
   OfferDemand& demand;
   Killer& killer;
@@ -70,6 +71,9 @@ class EngineListener {
   virtual void OnRecovered() = 0;
   // The catalog has just taken `change`.
   virtual void OnChange(const Change& change) = 0;
+  // A change has been accepted, and its deployment has begun or even ended.
+  // This is the only notice of a request; Change::purpose says what it was.
+  virtual void OnSubmitted(const Submitted& submitted) = 0;
   virtual void OnDeploymentEnded(const DeploymentPlan& plan,
                                  DeploymentOutcome::Result result) = 0;
   // All touched workloads are evaluated, and the turn is about to be committed.
@@ -83,10 +87,8 @@ class EngineListener {
   virtual void OnOffer(OfferSlot& slot, const MatchContext& match) = 0;
   // Returns true if the task is the listener's own, and no instance.
   virtual bool OnStatus(const mesos::v1::TaskStatus& status) = 0;
-  // The engine reads these two channels too, and has already done so.
+  // The engine reads this channel too, and has already done so.
   virtual void OnAgents(const volumes::Report& report) = 0;
-  virtual void OnAnswer(const std::string& agent_id,
-                        const volumes::Answer& answer) = 0;
 
   virtual void CheckInvariants(Invariants& check) const = 0;
 

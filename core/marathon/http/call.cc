@@ -75,9 +75,17 @@ http::Response DeploymentResult(const Submitted& submitted) {
   });
 }
 
+Purpose PurposeOf(const Call& call, Purpose::Kind kind, std::string project) {
+  return {.kind = kind,
+          .requester = call.request.principal.value_or(""),
+          .subject = call.id,
+          .project = std::move(project)};
+}
+
 Intent IntentOf(const Call& call, bool force_by_default) {
   const Query& query = call.query;
-  Intent intent{.dry_run = query.Flag("dryRun"),
+  Intent intent{.purpose = PurposeOf(call, Purpose::Kind::kEdit),
+                .dry_run = query.Flag("dryRun"),
                 .verify = query.Flag("verify"),
                 .force = query.Flag("force", force_by_default),
                 .strict = query.Flag("strict"),

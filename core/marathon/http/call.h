@@ -114,6 +114,10 @@ http::Response DeploymentResult(const Submitted& submitted);
 // has started. No value if there is none.
 std::optional<http::Response> AnswerIfRepeated(const Call& call);
 
+// `project` is the one that the request concerns as a whole, if any.
+Purpose PurposeOf(const Call& call, Purpose::Kind kind,
+                  std::string project = "");
+
 // From the parameters dryRun, force, verify, strict and replaceVolumes.
 Intent IntentOf(const Call& call, bool force_by_default = false);
 

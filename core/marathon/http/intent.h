@@ -8,6 +8,8 @@
 #include <set>
 #include <string>
 
+#include "core/definitions/catalog/change.h"
+
 namespace quorate::marathon {
 
 // What the files of a Compose project say that its definitions do not.
@@ -27,6 +29,10 @@ struct ProjectIntent {
 };
 
 struct Intent {
+  // The definitions have run before, so their volumes should exist.
+  bool is_rollback() const { return purpose.kind == Purpose::Kind::kRollback; }
+
+  Purpose purpose;  // Admission puts it into the change.
   bool dry_run = false;
   bool verify = false;
   // Only a dry run may leave this open. It then passes if either value would,
@@ -38,8 +44,6 @@ struct Intent {
   bool replace_volumes = false;
   // The request brings a deleted app back for the sake of its volumes.
   bool restores_volumes = false;
-  // The definitions have run before, so their volumes should exist.
-  bool is_rollback = false;
   // Set if the request deploys a project. That refuses some changes that the
   // routes of apps, pods and groups have to accept with a warning.
   std::optional<ProjectIntent> project;

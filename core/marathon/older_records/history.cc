@@ -80,28 +80,27 @@ bool IsListedAsUnfinished(const store::State& stored, const RunSpecPtr& spec) {
     return false;
   return std::ranges::count(
              record.unfinished(),
-             absl::StrCat(spec->id, "@",
-                          FormatTimestamp(spec->last_config_change_at))) > 0;
+             absl::StrCat(spec->id, "@", FormatTimestamp(spec->config))) > 0;
 }
 
 // The kept definition that `current` replaced when it was first deployed, or
-// null. A rollback restores `last_config_change_at`, so the versions between
+// null. A rollback restores `config`, so the versions between
 // two equal ones with the same such time were undone. So were those with a
 // later time.
 RunSpecPtr ReplacedDefinition(const Workload& workload,
                               const RunSpec& current) {
-  Version config = current.last_config_change_at;
+  Version config = current.config;
   RunSpecPtr target;
   for (const auto& [version, spec] : std::views::reverse(workload.versions)) {
-    if (spec->last_config_change_at > config) continue;
+    if (spec->config > config) continue;
     if (spec->body.index() != current.body.index() ||
         (target && version < config))
       break;
     if (ConfigDiffers(*spec, current)) {
       if (!target) target = spec;
-    } else if (!target || spec->last_config_change_at == config) {
+    } else if (!target || spec->config == config) {
       target = nullptr;
-      config = spec->last_config_change_at;
+      config = spec->config;
     }
   }
   return target;
@@ -202,8 +201,7 @@ RevisionId TreeCompleter::Add(const RunSpecPtr& spec, bool has_worked) {
 // Scaling and rollbacks keep the time of a configuration.
 RevisionId TreeCompleter::RecordedRevisionOf(const RunSpec& spec) const {
   for (const auto& [version, each] : std::views::reverse(workload_->versions)) {
-    if (version <= tree_.latest &&
-        each->last_config_change_at == spec.last_config_change_at &&
+    if (version <= tree_.latest && each->config == spec.config &&
         !ConfigDiffers(*each, spec))
       return tree_.RevisionAt(version);
   }
@@ -242,8 +240,7 @@ void TreeCompleter::AddLineage(const RunSpecPtr& current, bool is_unfinished) {
     head.outcome = Revision::Outcome::kPending;
   tree_.is_returning = false;
   for (const auto& [key, each] : workload_->instances.all())
-    tree_.is_returning |=
-        each.spec->last_config_change_at > current->last_config_change_at;
+    tree_.is_returning |= each.spec->config > current->config;
   for (const auto& [version, spec] : workload_->versions) {
     if (version <= tree_.latest) continue;
     const RevisionId id = spec == current ? tree_.head : NearestEqual(*spec);
@@ -274,8 +271,7 @@ RevisionId TreeCompleter::Adopt(const RunSpecPtr& spec, bool has_worked,
   if (lineage.empty()) return tree_.head = id;
   // A running rollback has left a definition that is newer than the head's.
   const bool is_undone = definitions_.contains(lineage[0]) &&
-                         spec->last_config_change_at >
-                             definitions_.at(lineage[0])->last_config_change_at;
+                         spec->config > definitions_.at(lineage[0])->config;
   RevisionId child = lineage[0];
   for (const RevisionId each : lineage) {
     if (each > id) child = each;

@@ -20,9 +20,8 @@ enum class IndexClaim { kNone, kEnding, kLeaving, kOtherConfig, kSameConfig };
 IndexClaim IndexClaimOf(const Instance& instance, const RunSpec& launched) {
   if (instance.decommissioned || instance.inactive) return IndexClaim::kEnding;
   if (instance.evacuating) return IndexClaim::kLeaving;
-  return instance.spec->last_config_change_at == launched.last_config_change_at
-             ? IndexClaim::kSameConfig
-             : IndexClaim::kOtherConfig;
+  return instance.spec->config == launched.config ? IndexClaim::kSameConfig
+                                                  : IndexClaim::kOtherConfig;
 }
 
 // The live instances, the most useful ones first.

@@ -66,7 +66,7 @@ RunSpecPtr Spec(int version, int instances, UpgradeStrategy upgrade = {}) {
   return std::make_shared<const RunSpec>(
       RunSpec{.instances = instances,
               .upgrade = upgrade,
-              .last_config_change_at = Version(io::Duration(version))});
+              .config = Version(io::Duration(version))});
 }
 
 class RolloutTest : public testing::Test {

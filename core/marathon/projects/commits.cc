@@ -390,7 +390,17 @@ void Commits::OnStop(const std::string& id) {
     SetPaused(id, true);
 }
 
-void Commits::OnChange(const Change& change, const std::string& deployment_id) {
+void Commits::OnRequest(const Submitted& submitted) {
+  using enum Purpose::Kind;
+  const Change& change = *submitted.change;
+  const std::string& deployment_id = submitted.deployment_id;
+  const Purpose::Kind kind = change.purpose.kind;
+  const std::string& project = change.purpose.project;
+  if (kind == kCommit) OnSubmitted(project, deployment_id);
+  if (kind == kStop) OnStop(project);
+  // Otherwise the end of the deployment lets the commits go on.
+  if (kind == kStart && change.specs.empty()) SetPaused(project, false);
+  if (kind == kRollback || kind == kUndo) OnRollback(project);
   for (const auto& [service, entry] : change.specs) {
     const std::string id = ProjectOf(entry.after ? entry.after : entry.before);
     const Operation* running = Running(id);

@@ -62,21 +62,19 @@ class Commits {
                const Source::Progress& wish = {});
   // The source exists. A report on an earlier attempt changes nothing.
   void OnReport(const std::string& id, const Report& report);
-  void OnSubmitted(const std::string& id, const std::string& deployment_id);
+  // The change is a commit's own, or else it overrules the commits of each
+  // project in which it defines, stops or removes a service.
+  void OnRequest(const Submitted& submitted);
   // A user has changed the project, so no commit that was asked for before may
   // still be submitted. Neither needs a source.
   void Overrule(const std::string& id);
   // The same, also for a commit that the follower has yet to notice.
   void OverruleAllPushes(const std::string& id);
-  void OnRollback(const std::string& id);
   // No commit begins until the project has been started, or a user asks for
   // one.
   void SetPaused(const std::string& id, bool is_paused);
   // `mesos stop` has stopped the project, which no commit may start again.
   void OnStop(const std::string& id);
-  // Overrules if `change` defines, stops or removes a service, unless it is the
-  // commit's own. It follows OnSubmitted.
-  void OnChange(const Change& change, const std::string& deployment_id);
   void OnDeploymentEnded(const DeploymentPlan& plan);
 
   // These are null unless the project has such an operation.
@@ -107,6 +105,8 @@ class Commits {
   std::vector<std::string> HeldServices(const std::string& id) const;
 
  private:
+  void OnSubmitted(const std::string& id, const std::string& deployment_id);
+  void OnRollback(const std::string& id);
   void Begin(const std::string& id, Source& source, const std::string& commit);
   // The commit that a pause has interrupted is then not repeated after it.
   void ForgetCutShort(const std::string& id);

@@ -2,13 +2,12 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/marathon/engine/context/call_queue.h"
-#include "core/marathon/engine/context/private_messages.h"
 #include "core/marathon/engine/deployments/early_pulls.h"
 #include "core/marathon/planning/constraints.h"
-#include "core/protocol/volumes/inquiry_channel.h"
 
 namespace quorate::marathon {
 namespace {
@@ -52,8 +51,7 @@ std::vector<ImageLookups::Source> ImageLookups::ChooseSources(
       allowed, [&](const Agent* agent) { return running.contains(agent->id); });
   std::vector<Source> sources;
   for (const Agent* agent : allowed.empty() ? others : allowed) {
-    sources.push_back(
-        {agent->id, context_.clock.Now(), FactsInState(ImageFacts::PENDING)});
+    sources.push_back({agent->id, FactsInState(ImageFacts::PENDING)});
     if (sources.size() == kMaxAgents) break;
   }
   return sources;
@@ -61,7 +59,7 @@ std::vector<ImageLookups::Source> ImageLookups::ChooseSources(
 
 ImageFacts ImageLookups::Poll(const std::string& key, const RunSpec& spec) {
   const ImageSpec& image = spec.app()->container.value().image.value();
-  const std::string id = absl::StrCat("image ", key, " ", image.name);
+  const std::string id = absl::StrCat(key, " ", image.name);
   if (!lookups_.contains(id) && lookups_.size() >= kMaxLookups)
     return FactsInState(ImageFacts::PENDING);
   const io::Instant now = context_.clock.Now();
@@ -69,7 +67,10 @@ ImageFacts ImageLookups::Poll(const std::string& key, const RunSpec& spec) {
   lookup.abandoned = context_.clock.RunAfter(
       kWaitLimit, [this, id] { lookups_.erase(lookups_.find(id)); });
   std::vector<Source>& sources = lookup.sources;
-  if (sources.empty()) sources = ChooseSources(spec);
+  if (sources.empty()) {
+    sources = ChooseSources(spec);
+    for (Source& each : sources) Prepare(spec, each);
+  }
   if (sources.empty()) {
     return FactsInState(
         now - lookup.began < kWaitLimit ? ImageFacts::PENDING
@@ -88,32 +89,33 @@ ImageFacts ImageLookups::Poll(const std::string& key, const RunSpec& spec) {
   if (facts.state() != ImageFacts::PENDING) return facts;
   const bool asks_all =
       &best != &sources.front() || now - lookup.began >= kHeadStart;
-  for (size_t i = 0; i < (asks_all ? sources.size() : 1); ++i)
-    Ask(id, spec, sources[i]);
+  for (Source& each : std::span(sources).first(asks_all ? sources.size() : 1)) {
+    if (each.facts.state() == ImageFacts::PENDING && !each.inquiry->Poll())
+      each.facts =
+          FactsInState(ImageFacts::UNREACHABLE,
+                       "the agent does not answer; see 'mesos status'");
+  }
   return facts;
 }
 
-void ImageLookups::Ask(const std::string& id, const RunSpec& spec,
-                       Source& source) {
-  if (source.facts.state() != ImageFacts::PENDING) return;
-  if (context_.clock.Now() - source.heard_at >= kWaitLimit) {
-    source.facts =
-        FactsInState(ImageFacts::UNREACHABLE,
-                     "the agent does not answer; see 'mesos status'");
-    return;
-  }
+void ImageLookups::Prepare(const RunSpec& spec, Source& source) {
   const ImageSpec& image = spec.app()->container.value().image.value();
   volumes::Question question;
   NameLogins(spec, image, *question.mutable_inspect());
-  question.set_id(id);
   question.mutable_inspect()->set_name(image.name);
   question.mutable_inspect()->set_force_pull(image.force_pull);
-  calls_.Send(PrivateMessage(source.agent_id, volumes::kInquiryChannel,
-                             question.SerializeAsString()));
+  const auto take = [this, &source](const volumes::Answer& answer) {
+    if (source.facts.state() == ImageFacts::PENDING)
+      source.facts = answer.image();
+    if (on_answer) on_answer();
+  };
+  source.inquiry = std::make_unique<Inquiry>(
+      inquiries_, source.agent_id, std::move(question),
+      Inquiry::Options{.timeout = kWaitLimit, .on_answer = take});
 }
 
 bool ImageLookups::AwaitsAgent(const std::string& key) const {
-  const std::string prefix = absl::StrCat("image ", key, " ");
+  const std::string prefix = key + " ";
   for (auto it = lookups_.lower_bound(prefix);
        it != lookups_.end() && it->first.starts_with(prefix); ++it) {
     const std::vector<Source>& sources = it->second.sources;
@@ -122,18 +124,6 @@ bool ImageLookups::AwaitsAgent(const std::string& key) const {
       return true;
   }
   return false;
-}
-
-void ImageLookups::OnAnswer(const std::string& agent_id,
-                            const volumes::Answer& answer) {
-  const auto lookup = lookups_.find(answer.id());
-  if (lookup == lookups_.end()) return;
-  for (Source& source : lookup->second.sources) {
-    if (source.agent_id == agent_id &&
-        source.facts.state() == ImageFacts::PENDING)
-      source = {agent_id, context_.clock.Now(), answer.image()};
-  }
-  if (on_answer) on_answer();
 }
 
 }  // namespace quorate::marathon

@@ -11,15 +11,14 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "core/marathon/engine/context/context.h"
-#include "core/protocol/volumes/inquiry.pb.h"
+#include "core/marathon/engine/context/inquiry.h"
 
 namespace quorate::marathon {
-
-class CallQueue;
 
 class ImageLookups {
  public:
@@ -30,14 +29,12 @@ class ImageLookups {
   static constexpr io::Duration kWaitLimit = std::chrono::seconds(20);
   static constexpr size_t kMaxLookups = 4096;  // Further ones stay pending.
 
-  ImageLookups(Context& context, CallQueue& calls)
-      : context_(context), calls_(calls) {}
+  ImageLookups(Context& context, Inquiries& inquiries)
+      : context_(context), inquiries_(inquiries) {}
 
   // Starts or continues the lookup `key` for the app `spec`, which has an
   // image.
   volumes::ImageFacts Poll(const std::string& key, const RunSpec& spec);
-  // Ignores an answer to any other question.
-  void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
   // Whether the lookup `key` lacks the result of an agent that is asked first.
   bool AwaitsAgent(const std::string& key) const;
 
@@ -46,8 +43,8 @@ class ImageLookups {
  private:
   struct Source {
     std::string agent_id;
-    io::Instant heard_at;
     volumes::ImageFacts facts;
+    std::unique_ptr<Inquiry> inquiry = nullptr;
   };
   struct Lookup {
     io::Instant began;
@@ -56,11 +53,11 @@ class ImageLookups {
   };
 
   std::vector<Source> ChooseSources(const RunSpec& spec) const;
-  void Ask(const std::string& id, const RunSpec& spec, Source& source);
+  void Prepare(const RunSpec& spec, Source& source);
 
   Context& context_;
-  CallQueue& calls_;
-  std::map<std::string, Lookup> lookups_;  // By the id of the question.
+  Inquiries& inquiries_;
+  std::map<std::string, Lookup> lookups_;  // By "KEY IMAGE".
 };
 
 }  // namespace quorate::marathon

@@ -27,7 +27,7 @@ bool ProvesDefinition(const DeploymentPlan& plan, const Workload& workload,
 bool KeepsFailure(const Workload& workload, const Revision& revision) {
   return revision.outcome == Revision::Outcome::kFailed &&
          RunsOnce(*workload.active) && !IsScheduled(*workload.active) &&
-         workload.completed_config != workload.active->last_config_change_at;
+         workload.completed_config != workload.active->config;
 }
 
 }  // namespace

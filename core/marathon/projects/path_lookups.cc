@@ -4,55 +4,54 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/marathon/engine/context/call_queue.h"
-#include "core/marathon/engine/context/private_messages.h"
 #include "core/marathon/planning/constraints.h"
-#include "core/protocol/volumes/inquiry_channel.h"
 
 namespace quorate::marathon {
 
-PathLookups::Lookup PathLookups::NewLookup(const std::string& id,
-                                           const RunSpec& spec) const {
-  Lookup lookup = {context_.clock.Now()};
-  lookup.question.set_id(id);
+void PathLookups::Begin(const RunSpec& spec, Lookup& lookup) {
   for (const VolumeSpec& volume : VolumesOf(spec)) {
     if (volume.host_path.starts_with('/'))
       lookup.question.add_host_paths(volume.host_path);
   }
   const Constraints constraints(spec.constraints);
   for (const auto& [agent_id, known] : context_.state.agents.all()) {
-    if (known.registered && lookup.states.size() < kMaxAgents &&
-        constraints.Allow(*known.agent, {}))
-      lookup.states.try_emplace(agent_id);
+    if (!known.registered || lookup.states.size() >= kMaxAgents ||
+        !constraints.Allow(*known.agent, {}))
+      continue;
+    // A path for which the answer has no state counts as missing.
+    const auto take = [this, &lookup, &states = lookup.states[agent_id]](
+                          const volumes::Answer& answer) {
+      states.emplace(answer.host_paths().begin(), answer.host_paths().end())
+          .resize(lookup.question.host_paths_size());
+      if (on_answer) on_answer();
+    };
+    lookup.inquiries.try_emplace(
+        agent_id, inquiries_, agent_id, lookup.question,
+        Inquiry::Options{.timeout = kWaitLimit, .on_answer = take});
   }
-  return lookup;
 }
 
 std::optional<PathLookups::Holders> PathLookups::Poll(const std::string& key,
                                                       const RunSpec& spec) {
-  const std::string id = absl::StrCat("paths ", key, " ", spec.id);
+  const std::string id = absl::StrCat(key, " ", spec.id);
   if (!lookups_.contains(id)) {
-    if (lookups_.size() >= kMaxLookups || !calls_.subscribed())
+    if (lookups_.size() >= kMaxLookups || !inquiries_.can_ask())
       return std::nullopt;
-    lookups_.emplace(id, NewLookup(id, spec));
+    Begin(spec, lookups_[id]);
   }
   Lookup& lookup = lookups_.at(id);
   lookup.abandoned = context_.clock.RunAfter(
       kWaitLimit, [this, id] { lookups_.erase(lookups_.find(id)); });
   bool waits = false;
-  for (const auto& [agent_id, states] : lookup.states) {
-    if (states || context_.clock.Now() - lookup.began >= kWaitLimit) continue;
-    waits = true;
-    calls_.Send(PrivateMessage(agent_id, volumes::kInquiryChannel,
-                               lookup.question.SerializeAsString()));
-  }
+  for (auto& [agent_id, inquiry] : lookup.inquiries)
+    waits |= !lookup.states.at(agent_id) && inquiry.Poll();
   if (waits) return std::nullopt;
   return Decide(lookup);
 }
 
 std::vector<std::string> PathLookups::MissingEverywhere(
     const std::string& key, const RunSpec& spec) const {
-  const Lookup& lookup = lookups_.at(absl::StrCat("paths ", key, " ", spec.id));
+  const Lookup& lookup = lookups_.at(absl::StrCat(key, " ", spec.id));
   std::vector<std::string> paths;
   for (int i = 0; i < lookup.question.host_paths_size(); ++i) {
     if (!lookup.states.empty() &&
@@ -96,7 +95,7 @@ PathLookups::Holders PathLookups::Decide(const Lookup& lookup) const {
 }
 
 bool PathLookups::AwaitsAgent(const std::string& key) const {
-  const std::string prefix = absl::StrCat("paths ", key, " ");
+  const std::string prefix = key + " ";
   for (auto it = lookups_.lower_bound(prefix);
        it != lookups_.end() && it->first.starts_with(prefix); ++it) {
     for (const auto& [agent_id, states] : it->second.states) {
@@ -104,19 +103,6 @@ bool PathLookups::AwaitsAgent(const std::string& key) const {
     }
   }
   return false;
-}
-
-// A path for which the answer has no state counts as missing.
-void PathLookups::OnAnswer(const std::string& agent_id,
-                           const volumes::Answer& answer) {
-  const auto found = lookups_.find(answer.id());
-  if (found == lookups_.end() || !found->second.states.contains(agent_id))
-    return;
-  Lookup& lookup = found->second;
-  lookup.states[agent_id]
-      .emplace(answer.host_paths().begin(), answer.host_paths().end())
-      .resize(lookup.question.host_paths_size());
-  if (on_answer) on_answer();
 }
 
 }  // namespace quorate::marathon

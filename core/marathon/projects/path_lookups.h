@@ -14,11 +14,9 @@
 
 #include "absl/status/statusor.h"
 #include "core/marathon/engine/context/context.h"
-#include "core/protocol/volumes/inquiry.pb.h"
+#include "core/marathon/engine/context/inquiry.h"
 
 namespace quorate::marathon {
-
-class CallQueue;
 
 class PathLookups {
  public:
@@ -26,8 +24,8 @@ class PathLookups {
   static constexpr size_t kMaxLookups = 512;  // Further ones stay pending.
   static constexpr io::Duration kWaitLimit = std::chrono::seconds(15);
 
-  PathLookups(Context& context, CallQueue& calls)
-      : context_(context), calls_(calls) {}
+  PathLookups(Context& context, Inquiries& inquiries)
+      : context_(context), inquiries_(inquiries) {}
 
   // Returns no value while the lookup `key` is pending, and then the ids of the
   // agents that have most. That list is empty if all agents have the same.
@@ -38,8 +36,6 @@ class PathLookups {
   // returned a value for these arguments.
   std::vector<std::string> MissingEverywhere(const std::string& key,
                                              const RunSpec& spec) const;
-  // Ignores an answer to any other question.
-  void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
   // Whether the lookup `key` lacks the result of an agent.
   bool AwaitsAgent(const std::string& key) const;
 
@@ -47,18 +43,19 @@ class PathLookups {
 
  private:
   struct Lookup {
-    io::Instant began;
     volumes::Question question;
-    std::map<std::string, std::optional<std::vector<int>>> states;  // By agent.
+    // Both are by agent.
+    std::map<std::string, std::optional<std::vector<int>>> states;
+    std::map<std::string, Inquiry> inquiries;
     io::Timer abandoned;
   };
 
-  Lookup NewLookup(const std::string& id, const RunSpec& spec) const;
+  void Begin(const RunSpec& spec, Lookup& lookup);
   Holders Decide(const Lookup& lookup) const;
 
   Context& context_;
-  CallQueue& calls_;
-  std::map<std::string, Lookup> lookups_;  // By the id of the question.
+  Inquiries& inquiries_;
+  std::map<std::string, Lookup> lookups_;  // By "KEY APP".
 };
 
 }  // namespace quorate::marathon

@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/definitions/spec/anonymous_volumes.h"
 #include "core/definitions/spec/file_mounts.h"
 #include "core/definitions/spec/id.h"
 #include "core/marathon/engine/context/recorder.h"
+#include "core/marathon/projects/records/changes.h"
 #include "core/marathon/projects/records/project_codec.h"
 #include "core/marathon/projects/records/versions.h"
 #include "io/status_macros.h"
@@ -69,47 +69,6 @@ void AdoptOrigins(const ServiceOrigins& origins, ProjectVersion& version) {
     own = origins.at(id);
     version.is_saved = false;
   }
-}
-
-RevisionId ContentOf(const State& state, const Project& project,
-                     const SpecChange& entry) {
-  const RunSpec& spec = *entry.after;
-  const RevisionTree& tree = state.revisions.at(spec.id);
-  if (entry.before) {
-    // Scaling may give each replica its own volume, and is still only that.
-    RunSpec scaled = *entry.before;
-    scaled.instances = spec.instances;
-    ReplicateVolumesIfScaled(scaled);
-    if (!ConfigDiffers(*entry.before, spec) || !ConfigDiffers(scaled, spec))
-      return tree.current().content;
-  }
-  for (const auto& [id, revision] : tree.all) {
-    const RunSpecPtr kept = DefinitionOf(state, project, spec.id, id);
-    if (kept && !ConfigDiffers(*kept, spec)) return revision.content;
-  }
-  return spec.version;
-}
-
-Redefinition RedefinitionOf(const State& state, const Project& project,
-                            const Change& change, const std::string& id) {
-  using enum Revision::Cause;
-  const SpecChange& entry = change.specs.at(id);
-  const bool creates =
-      !entry.before || entry.before->body.index() != entry.after->body.index();
-  Redefinition next = {.version = entry.after->version,
-                       .instances = entry.after->instances,
-                       .content = ContentOf(state, project, entry),
-                       .cause = creates            ? kCreation
-                                : entry.Restarts() ? kUpgrade
-                                                   : kEditInPlace,
-                       .declares_replicas = change.declares_replicas};
-  if (change.restored_revisions.contains(id)) {
-    next.restores = change.restored_revisions.at(id);
-  } else if (change.restored_versions.contains(id)) {
-    next.restores =
-        state.revisions.at(id).RevisionAt(change.restored_versions.at(id));
-  }
-  return next;
 }
 
 }  // namespace
@@ -182,43 +141,23 @@ void Projects::OnChange(const Change& change) {
   for (const auto& [id, entry] : change.specs) {
     const Project& project = Get(std::string(ParentId(id)));
     RevisionTree& tree = state.revisions[id];
-    if (entry.after) {
-      Define(tree, RedefinitionOf(state, project, change, id));
-      Prune(tree, ListedRevisions(project, id));
-    } else {
-      tree.is_deleted = true;
-    }
+    RecordDefinition(change, id, project, tree, [&](RevisionId revision) {
+      return DefinitionOf(state, project, id, revision);
+    });
     context_.journal.Save(id, tree);
   }
-  if (!change.specs.empty()) return;
-  // A rollback to equal definitions has nothing to deploy, or to undo.
-  for (const auto& [id, revision] : change.restored_revisions) {
-    ReturnInPlace(state.revisions.at(id), revision);
+}
+
+void Projects::OnRequest(const Change& change) {
+  State& state = context_.state;
+  for (const std::string& id : RecordReturnsInPlace(change, state.revisions))
     context_.journal.Save(id, state.revisions.at(id));
-  }
+  due_.merge(RecordRequest(change, projects_));
 }
 
-void Projects::OnRequest(const Change& change, const std::string& user) {
-  for (const auto& [service, entry] : change.specs) {
-    const std::string id = ProjectOf(entry.after ? entry.after : entry.before);
-    if (id.empty()) continue;
-    if (!entry.before || !entry.after ||
-        ConfigDiffers(*entry.before, *entry.after)) {
-      projects_[id].requester = user;
-      projects_[id].restoring = {};
-    }
-    due_.insert(id);
-  }
-}
-
-void Projects::OnDeploy(const std::string& id, const Change& change,
-                        const std::string& user, VersionFiles source,
-                        const ServiceOrigins& origins) {
+void Projects::ProposeFiles(const std::string& id, VersionFiles source,
+                            const ServiceOrigins& origins) {
   Project& project = projects_[id];
-  if (!change.specs.empty()) {
-    project.requester = user;
-    project.restoring = {};
-  }
   ProjectVersion proposed = {.services = ServicesOf(context_.state.catalog, id),
                              .source = std::move(source)};
   proposed.origins = project.OriginsOf(proposed.services);
@@ -227,8 +166,8 @@ void Projects::OnDeploy(const std::string& id, const Change& change,
   due_.insert(id);
 }
 
-void Projects::OnSameFiles(const std::string& id, VersionFiles source,
-                           const ServiceOrigins& origins) {
+void Projects::ReplaceFiles(const std::string& id, VersionFiles source,
+                            const ServiceOrigins& origins) {
   if (!Get(id).Find(Get(id).current) ||
       !DeploymentsOf(context_.state, id).empty())
     return;
@@ -238,17 +177,6 @@ void Projects::OnSameFiles(const std::string& id, VersionFiles source,
   due_.insert(id);
   DropVersions(id);
   Save(id);
-}
-
-void Projects::OnStop(const std::string& id, const Change& change) {
-  for (const auto& [service, entry] : change.specs)
-    projects_[id].stopped[service] = entry.before->instances;
-  due_.insert(id);
-}
-
-void Projects::OnRollback(const std::string& id, VersionToRestore version) {
-  projects_[id].restoring = version;
-  due_.insert(id);
 }
 
 void Projects::OnDeploymentEnded(const DeploymentPlan& plan,
@@ -310,8 +238,7 @@ void Projects::Settle(const std::string& id) {
     // A restart gives a revision the configuration that a rollback should find.
     const RunSpecPtr own = DefinitionOf(state, project, service, tree.head);
     if (!is_new &&
-        (!own || own->last_config_change_at ==
-                     version.services.at(service)->last_config_change_at))
+        (!own || own->config == version.services.at(service)->config))
       continue;
     const Revision& revision = tree.current();
     version.services[service] =

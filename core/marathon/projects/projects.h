@@ -1,6 +1,6 @@
 // Records the history: the revisions of all apps and pods, and the versions of
-// Compose projects. It feeds the pure transitions of state/revisions.h and
-// versions.h, and stores their results.
+// Compose projects. It feeds the pure transitions of records/changes.h and
+// records/versions.h, and stores their results.
 //
 // A project is settled whenever its deployments have all ended, whichever
 // routes asked for them. Its record begins when one of its services should run,
@@ -45,21 +45,18 @@ class Projects {
   // Empty for an id without a record.
   const Project& Get(const std::string& id) const;
 
-  void OnChange(const Change& change);  // See Context::on_change.
+  // See EngineListener. OnRequest gets the submitted changes with a requester.
+  void OnChange(const Change& change);
+  void OnRequest(const Change& change);
 
-  // Each follows the submission of its change, in the same turn.
-  // OnRequest is for the changes of all routes. `origins` are those of the
-  // services that the request defines.
-  void OnRequest(const Change& change, const std::string& user);
-  void OnDeploy(const std::string& id, const Change& change,
-                const std::string& user, VersionFiles source,
-                const ServiceOrigins& origins);
-  // The files define the services as they are. It does nothing while one of
-  // them is being deployed.
-  void OnSameFiles(const std::string& id, VersionFiles source,
-                   const ServiceOrigins& origins);
-  void OnStop(const std::string& id, const Change& change);
-  void OnRollback(const std::string& id, VersionToRestore version);
+  // A change does not carry the files that it was made from, so they come here
+  // in the turn of its submission. `origins` are those of the sent services.
+  void ProposeFiles(const std::string& id, VersionFiles source,
+                    const ServiceOrigins& origins);
+  // The same for files that define the services as they are. It does nothing
+  // while one of them is being deployed.
+  void ReplaceFiles(const std::string& id, VersionFiles source,
+                    const ServiceOrigins& origins);
 
   void OnDeploymentEnded(const DeploymentPlan& plan,
                          DeploymentOutcome::Result result);

@@ -13,8 +13,7 @@ bool InstanceSet::OldestFirst::operator()(const Instance* a,
 }
 
 void InstanceSet::SetCurrent(const RunSpecPtr& spec) {
-  if (spec && current_ &&
-      spec->last_config_change_at == current_->last_config_change_at) {
+  if (spec && current_ && spec->config == current_->config) {
     current_ = spec;
     return;
   }
@@ -32,8 +31,7 @@ void InstanceSet::SetCurrent(const RunSpecPtr& spec) {
 }
 
 bool InstanceSet::IsCurrent(const Instance& instance) const {
-  return current_ && instance.spec->last_config_change_at ==
-                         current_->last_config_change_at;
+  return current_ && instance.spec->config == current_->config;
 }
 
 Instance& InstanceSet::Add(Instance instance) {
@@ -137,7 +135,7 @@ Spread SpreadOf(const InstanceSet& instances, const RunSpec& spec) {
     for (const auto& [id, instance] : instances.all()) {
       const std::string* value = instance.agent->Field(field);
       if (value != nullptr && !instance.inactive && !instance.evacuating &&
-          instance.spec->last_config_change_at == spec.last_config_change_at) {
+          instance.spec->config == spec.config) {
         ++counts[*value];
       }
     }

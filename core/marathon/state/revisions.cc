@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "core/definitions/spec/run_spec.h"
+
 namespace quorate::marathon {
 namespace {
 
@@ -71,6 +73,12 @@ std::vector<RevisionId> RevisionTree::LineageOf(RevisionId id) const {
        id = all.at(id).parent)
     lineage.push_back(id);
   return lineage;
+}
+
+RevisionId RevisionOf(const RevisionTrees& trees, const RunSpec& spec) {
+  const auto tree = trees.find(spec.id);
+  return tree == trees.end() ? kNoRevision
+                             : tree->second.RevisionAt(spec.version);
 }
 
 void Define(RevisionTree& tree, const Redefinition& change) {

@@ -25,6 +25,8 @@
 
 namespace quorate::marathon {
 
+struct RunSpec;
+
 // The version of the change that made the revision.
 using RevisionId = Version;
 inline constexpr RevisionId kNoRevision = {};
@@ -81,6 +83,9 @@ struct RevisionTree {
 
 using RevisionTrees =
     std::map<std::string, RevisionTree, std::less<>>;  // By id.
+
+// The revision that `spec` had, if that is kept.
+RevisionId RevisionOf(const RevisionTrees& trees, const RunSpec& spec);
 
 // A new definition in the catalog.
 struct Redefinition {

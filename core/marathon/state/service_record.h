@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/definitions/spec/version.h"
+#include "core/definitions/spec/run_spec.h"
 
 namespace quorate::marathon {
 
@@ -48,7 +48,7 @@ enum class ServiceCause : uint8_t {
 struct PortRecord {
   bool operator==(const PortRecord&) const = default;
 
-  Version config;  // Its `last_config_change_at`.
+  ConfigId config;
   std::set<int> open = {};
   // The rest describes ports of `open`.
   std::set<int> steady = {};    // The program does not open them on demand.

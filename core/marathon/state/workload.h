@@ -60,7 +60,7 @@ struct Canary {
 
 // The images that a configuration ran with when an upgrade began to replace it.
 struct PinnedImages {
-  Version config;  // The configuration's `last_config_change_at`.
+  ConfigId config;
   std::vector<std::string> digests;  // Task::image_digest of each task.
 };
 
@@ -102,9 +102,9 @@ struct Workload {
   }
   // `active`, without the instances that have finished for good.
   RunSpecPtr Target() const;
-  // A rollback restores an earlier configuration, which counts as completed.
+  // A run that has succeeded stands for those of all earlier configurations.
   bool HasCompleted() const {
-    return active && active->last_config_change_at <= completed_config;
+    return active && active->config <= completed_config;
   }
 
   std::string id;

@@ -238,9 +238,9 @@ Transfer::Done Transfer::RunCommand() {
     question.set_task_id(tasks.begin()->second);
     question.set_command("exec 2>&1; " +
                          backup::WithPipefail(settings.before()));
-    inquiry_ = std::make_unique<Inquiry>(context_, source_.agent, question);
+    inquiry_ = std::make_unique<HostInquiry>(context_, source_.agent, question);
   }
-  RETURN_IF_ERROR(inquiry_->Poll());
+  RETURN_IF_ERROR(inquiry_->PollOrFail());
   if (Lasts(kStallWhileRunning))
     return client::Because(
         client::kCopyFailedCode,
@@ -269,8 +269,9 @@ Transfer::Done Transfer::BeginSnapshot() {
   if (!snapshot_) {
     volumes::Question question = volume_->WhereIs(record_.source());
     question.mutable_snapshot();
-    snapshot_ = std::make_unique<Inquiry>(context_, source_.agent, question);
-    RETURN_IF_ERROR(snapshot_->Poll());
+    snapshot_ =
+        std::make_unique<HostInquiry>(context_, source_.agent, question);
+    RETURN_IF_ERROR(snapshot_->PollOrFail());
   }
   const volumes::Answer* answer = snapshot_->answer();
   if (answer == nullptr) return false;

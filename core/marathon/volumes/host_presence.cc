@@ -12,10 +12,11 @@ HostPresence::Verdict HostPresence::Poll(const AgentPtr& agent) {
   constexpr io::Duration kFresh = std::chrono::seconds(2);
   constexpr io::Duration kMasterInterval = std::chrono::seconds(5);
   if (!inquiry_ || inquiry_->agent().id != agent->id) {
-    inquiry_.emplace(context_, agent, volumes::Question());
+    inquiry_ =
+        std::make_unique<HostInquiry>(context_, agent, volumes::Question());
     known_to_master_.reset();
   }
-  const bool asks = inquiry_->Poll().ok();
+  const bool asks = inquiry_->PollOrFail().ok();
   if (inquiry_->silence() < kFresh)
     return inquiry_->answer() ? Verdict::kAnswers : Verdict::kUnknown;
   if (context_.Now() >= next_question_) {
@@ -32,11 +33,6 @@ HostPresence::Verdict HostPresence::Poll(const AgentPtr& agent) {
     return Verdict::kGone;
   return inquiry_->silence() > wait_limit_ ? Verdict::kSilent
                                            : Verdict::kUnknown;
-}
-
-void HostPresence::OnAnswer(const std::string& agent_id,
-                            const volumes::Answer& answer) {
-  if (inquiry_) inquiry_->OnAnswer(agent_id, answer);
 }
 
 void HostPresence::OnAgents(const volumes::Report& report) {

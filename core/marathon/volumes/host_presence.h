@@ -4,10 +4,11 @@
 #define QUORATE_CORE_MARATHON_VOLUMES_HOST_PRESENCE_H_
 
 #include <chrono>
+#include <memory>
 #include <optional>
 #include <string>
 
-#include "core/marathon/volumes/inquiry.h"
+#include "core/marathon/volumes/host_inquiry.h"
 #include "core/protocol/volumes/messages.pb.h"
 
 namespace quorate::marathon {
@@ -28,14 +29,13 @@ class HostPresence {
 
   // The agent differs between calls if it has registered with a new id.
   Verdict Poll(const AgentPtr& agent);
-  void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
   // Takes the master's list of the agents that may hold data.
   void OnAgents(const volumes::Report& report);
 
  private:
   const TransferContext& context_;
   const io::Duration wait_limit_;
-  std::optional<Inquiry> inquiry_;
+  std::unique_ptr<HostInquiry> inquiry_;
   std::optional<bool> known_to_master_;
   io::Instant next_question_ = io::Instant::min();
 };

@@ -14,8 +14,9 @@ VolumeParts::VolumeParts(const EngineParts& engine, io::Random& keys)
       written_files(engine.written_files),
       files(engine.context, engine.store),
       file_sender(engine.context.clock, engine.calls, files),
-      transfers({engine.context, engine.calls, engine.killer, engine.demand,
-                 engine.tracker, engine.reservations, named, keys}) {
+      transfers({engine.context, engine.calls, engine.inquiries, engine.killer,
+                 engine.demand, engine.tracker, engine.reservations, named,
+                 keys}) {
   engine.messages.FromAgent<volumes::FileRequest>(
       volumes::kFilesChannel,
       std::bind_front(&FileSender::OnRequest, &file_sender));

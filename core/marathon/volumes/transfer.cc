@@ -289,9 +289,9 @@ absl::StatusOr<bool> Transfer::Advance() {
                                       *volume_->AgentOf(record_.source())));
   }
   if (server_) RETURN_IF_ERROR(server_->Poll().status());
-  if (snapshot_) RETURN_IF_ERROR(snapshot_->Poll());
+  if (snapshot_) RETURN_IF_ERROR(snapshot_->PollOrFail());
   // AwaitJobs and StopUsers each judge a silent agent themselves.
-  if (jobs_) jobs_->Poll().IgnoreError();
+  if (jobs_) jobs_->PollOrFail().IgnoreError();
   if (presence_)
     former_host_ = presence_->Poll(volume_->AgentOf(record_.source()));
   PollOtherHosts();
@@ -377,18 +377,6 @@ bool Transfer::OnStatus(const mesos::v1::TaskStatus& status) {
          (task_ && task_->OnStatus(status));
 }
 
-void Transfer::OnAnswer(const std::string& agent_id,
-                        const volumes::Answer& answer) {
-  if (inquiry_) inquiry_->OnAnswer(agent_id, answer);
-  if (snapshot_) snapshot_->OnAnswer(agent_id, answer);
-  if (jobs_) jobs_->OnAnswer(agent_id, answer);
-  if (presence_) presence_->OnAnswer(agent_id, answer);
-  for (auto& [id, host] : other_hosts_)
-    host.presence.OnAnswer(agent_id, answer);
-  if (server_) server_->OnAnswer(agent_id, answer);
-  if (task_) task_->OnAnswer(agent_id, answer);
-}
-
 void Transfer::OnAgents(const volumes::Report& report) {
   if (presence_) presence_->OnAgents(report);
   for (auto& [id, host] : other_hosts_) host.presence.OnAgents(report);
@@ -409,10 +397,10 @@ Transfer::Done Transfer::Locate(const MovableVolume& volume,
                                 const std::string& copy, Place& place) {
   if (!inquiry_) {
     place.agent = volume.AgentOf(copy);
-    inquiry_ =
-        std::make_unique<Inquiry>(context_, place.agent, volume.WhereIs(copy));
+    inquiry_ = std::make_unique<HostInquiry>(context_, place.agent,
+                                             volume.WhereIs(copy));
   }
-  RETURN_IF_ERROR(inquiry_->Poll());
+  RETURN_IF_ERROR(inquiry_->PollOrFail());
   const volumes::Answer* answer = inquiry_->answer();
   if (answer == nullptr) return false;
   const std::vector<std::string> names = volume.Names();
@@ -474,7 +462,7 @@ Transfer::Done Transfer::AwaitOfferOfTarget() {
 Transfer::Done Transfer::FindTarget() {
   if (destination().MayExist(record_.target()))
     return Locate(destination(), record_.target(), target_);
-  if (!Lasts(Inquiry::kWaitLimit)) return false;
+  if (!Lasts(HostInquiry::kWaitLimit)) return false;
   return client::Because(
       client::kSilentHostCode,
       absl::UnavailableError(absl::StrCat(
@@ -494,7 +482,7 @@ Transfer::Done Transfer::PullImages() {
     if (question.images().empty() ||
         target_.agent->id == volume_->AgentOf(record_.source())->id)
       return true;
-    inquiry_ = std::make_unique<Inquiry>(context_, target_.agent, question);
+    inquiry_ = std::make_unique<HostInquiry>(context_, target_.agent, question);
   }
   if (inquiry_->refused()) {
     const std::string cause =
@@ -506,7 +494,7 @@ Transfer::Done Transfer::PullImages() {
     record_.add_warnings("an image could not be pulled in advance: " + cause);
     return true;
   }
-  RETURN_IF_ERROR(inquiry_->Poll());
+  RETURN_IF_ERROR(inquiry_->PollOrFail());
   const volumes::Answer* answer = inquiry_->answer();
   return answer != nullptr && (!answer->has_pulled() || answer->pulled());
 }
@@ -585,10 +573,10 @@ Transfer::Done Transfer::AwaitJobs() {
   if (!jobs_) {
     volumes::Question question = volume_->WhereIs(record_.source());
     question.mutable_snapshot()->set_holds_jobs(true);
-    jobs_ = std::make_unique<Inquiry>(
+    jobs_ = std::make_unique<HostInquiry>(
         context_, volume_->AgentOf(record_.source()), question);
   }
-  RETURN_IF_ERROR(jobs_->Poll());
+  RETURN_IF_ERROR(jobs_->PollOrFail());
   if (jobs_->answer() == nullptr) return false;
   if (jobs_->answer()->jobs().empty()) return true;
   absl::string_view name = jobs_->answer()->jobs(0);

@@ -77,7 +77,6 @@ class Transfer {
   void OnOffer(OfferSlot& slot, const MatchContext& match);
   // False for the status of another task.
   bool OnStatus(const mesos::v1::TaskStatus& status);
-  void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
   void OnAgents(const volumes::Report& report);
 
  private:
@@ -198,8 +197,8 @@ class Transfer {
   Place target_;
   std::unique_ptr<VolumeTask> server_;
   std::map<std::string, std::string> unfit_;  // The reasons, by host.
-  bool is_excluded_ = false;       // A constraint is among those reasons.
-  std::unique_ptr<Inquiry> jobs_;  // No job begins a run while this asks.
+  bool is_excluded_ = false;           // A constraint is among those reasons.
+  std::unique_ptr<HostInquiry> jobs_;  // No job begins a run while this asks.
   bool holds_ = false;
   bool is_passed_ = false;
   io::Instant quiet_since_;
@@ -207,7 +206,8 @@ class Transfer {
   bool should_be_undone_ = false;
 
   // These belong to a backup.
-  std::unique_ptr<Inquiry> snapshot_;  // The agent keeps it while this asks.
+  std::unique_ptr<HostInquiry>
+      snapshot_;  // The agent keeps it while this asks.
   std::string snapshot_directories_;
   bool pauses_ = false;
   std::optional<io::Instant> replica_down_since_;
@@ -237,7 +237,7 @@ class Transfer {
   // These belong to the current step.
   io::Instant step_began_;
   io::Instant next_revive_;
-  std::unique_ptr<Inquiry> inquiry_;
+  std::unique_ptr<HostInquiry> inquiry_;
   std::unique_ptr<VolumeTask> task_;
 };
 

@@ -16,6 +16,7 @@ class Killer;
 
 namespace quorate::marathon {
 
+class Inquiries;
 class NamedVolumes;
 class OfferDemand;
 class Reservations;
@@ -32,6 +33,7 @@ struct TransferContext {
 
   Context& engine;
   scheduler::CallQueue& calls;
+  Inquiries& inquiries;
   scheduler::Killer& killer;
   OfferDemand& demand;
   Tracker& tracker;

@@ -247,12 +247,6 @@ bool Transfers::OnStatus(const mesos::v1::TaskStatus& status) {
   });
 }
 
-void Transfers::OnAnswer(const std::string& agent_id,
-                         const volumes::Answer& answer) {
-  for (const auto& [number, transfer] : running_)
-    transfer->OnAnswer(agent_id, answer);
-}
-
 void Transfers::OnAgents(const volumes::Report& report) {
   for (const auto& [number, transfer] : running_) transfer->OnAgents(report);
 }

@@ -57,7 +57,6 @@ class Transfers {
   void OnOffer(OfferSlot& slot, const MatchContext& match);
   // Returns true if the task belongs to a transfer.
   bool OnStatus(const mesos::v1::TaskStatus& status);
-  void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
   void OnAgents(const volumes::Report& report);
   // Call this for each event of the master, which a step may be waiting for.
   void AdvanceSoon();

@@ -114,8 +114,7 @@ bool UserWatch::blames_the_copy() const {
   return std::ranges::all_of(volume_.Workloads(), [this](const Workload* each) {
     const auto known = users_.find(each->id);
     return known != users_.end() && known->second.spec &&
-           known->second.spec->last_config_change_at ==
-               each->active->last_config_change_at;
+           known->second.spec->config == each->active->config;
   });
 }
 

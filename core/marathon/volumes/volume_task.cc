@@ -200,7 +200,10 @@ void VolumeTask::FollowOutput() {
   volumes::Question question;
   question.set_task_id(id_);
   question.set_long_output(ended_);
-  output_ = std::make_unique<Inquiry>(context_, plan_.agent, question);
+  output_ = std::make_unique<HostInquiry>(
+      context_, plan_.agent, question, [this](const volumes::Answer& answer) {
+        if (!output_->refused()) Read(answer.output());
+      });
 }
 
 bool VolumeTask::OnStatus(const mesos::v1::TaskStatus& status) {
@@ -211,14 +214,6 @@ bool VolumeTask::OnStatus(const mesos::v1::TaskStatus& status) {
   end_ = status;
   FollowOutput();  // An earlier answer may lack the last lines.
   return true;
-}
-
-void VolumeTask::OnAnswer(const std::string& agent_id,
-                          const volumes::Answer& answer) {
-  if (!launched()) return;
-  output_->OnAnswer(agent_id, answer);
-  if (output_->answer() && output_->answer()->id() == answer.id())
-    Read(output_->answer()->output());
 }
 
 void VolumeTask::Read(const std::string& output) {
@@ -262,7 +257,7 @@ absl::StatusOr<bool> VolumeTask::Poll() {
       (end_.state() != mesos::v1::TASK_FAILED || output_->answer() ||
        output_->refused()))
     return Failure();
-  RETURN_IF_ERROR(output_->Poll());
+  RETURN_IF_ERROR(output_->PollOrFail());
   return ended_ && output_->answer() != nullptr;
 }
 

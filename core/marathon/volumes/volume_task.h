@@ -12,7 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/marathon/engine/agents/offer_pool.h"
-#include "core/marathon/volumes/inquiry.h"
+#include "core/marathon/volumes/host_inquiry.h"
 #include "core/marathon/volumes/transfer.pb.h"
 #include "core/protocol/api/mesos.pb.h"
 
@@ -48,7 +48,6 @@ class VolumeTask {
   void OnOffer(OfferSlot& slot);
   // False for the status of another task.
   bool OnStatus(const mesos::v1::TaskStatus& status);
-  void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
 
   // True when the task has succeeded. It fails with ResticError, with
   // Unimplemented if the host makes no snapshots, with ResourceExhausted if a
@@ -78,7 +77,7 @@ class VolumeTask {
   records::Transfer& transfer_;
   Plan plan_;
   const std::string id_;
-  std::unique_ptr<Inquiry> output_;
+  std::unique_ptr<HostInquiry> output_;
   io::Instant progressed_at_;
   bool ended_ = false;
   mesos::v1::TaskStatus end_;

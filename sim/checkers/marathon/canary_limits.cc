@@ -20,8 +20,7 @@ int CanariesOf(const marathon::RunSpec& spec) {
 bool IsCanaryUpgrade(const marathon::SpecChange& change) {
   const auto& [before, after] = change;
   return before && after && before->instances > 0 && after->instances > 0 &&
-         CanariesOf(*after) > 0 &&
-         after->last_config_change_at > before->last_config_change_at;
+         CanariesOf(*after) > 0 && after->config > before->config;
 }
 
 }  // namespace
@@ -32,8 +31,7 @@ void CanaryLimits::Check(const marathon::State& state) {
     for (const auto& [app, change] : deployment.plan->change->specs) {
       if (!IsCanaryUpgrade(change)) continue;
       const io::Instant start =
-          starts_.try_emplace(change.after->last_config_change_at, world_.now())
-              .first->second;
+          starts_.try_emplace(change.after->config, world_.now()).first->second;
       const auto upgrade =
           upgrades_.try_emplace({id, app}, Upgrade{change, start}).first;
       CheckHold(*state.FindWorkload(app), upgrade->second);
@@ -64,8 +62,7 @@ void CanaryLimits::CheckHold(const marathon::Workload& workload,
   int count = 0;
   bool launched = false;
   for (const auto& [id, instance] : workload.instances.all()) {
-    if (instance.spec->last_config_change_at != spec.last_config_change_at)
-      continue;
+    if (instance.spec->config != spec.config) continue;
     count += !instance.decommissioned && !instance.inactive;
     launched |= instance.spec->version == spec.version &&
                 seen_tasks_.insert(instance.tasks.front().id).second;
@@ -83,8 +80,7 @@ void CanaryLimits::CheckEnd(const marathon::State& state,
   if (outcome.result != marathon::DeploymentOutcome::Result::kFailed) return;
   const marathon::RunSpec& old = *upgrade.change.before;
   const marathon::RunSpecPtr stored = state.catalog.FindSpec(old.id);
-  if (stored && stored->last_config_change_at == old.last_config_change_at)
-    return;
+  if (stored && stored->config == old.config) return;
   world_.Fail(absl::StrCat(
       "the canary of ", old.id,
       " has failed, but the old version is not restored: ", outcome.reason));

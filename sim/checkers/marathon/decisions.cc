@@ -183,8 +183,7 @@ void Decisions::CheckConstraints(const Workload& workload,
   std::map<std::string, int> per_host;
   for (const auto& [id, other] : workload.instances.all()) {
     if (!other.inactive && !other.evacuating &&
-        other.spec->last_config_change_at ==
-            launched.spec->last_config_change_at) {
+        other.spec->config == launched.spec->config) {
       ++per_host[other.agent->hostname];
     }
   }

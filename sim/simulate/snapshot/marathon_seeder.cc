@@ -370,7 +370,7 @@ void MarathonSeeder::Finish() {
     marathon::Workload workload;
     workload.active = spec;
     workload.suspended = suspended.contains(id);
-    workload.completed_config = spec->last_config_change_at;
+    workload.completed_config = spec->config;
     store[StrCat(keys::kWorkload, id)] =
         marathon::EncodeWorkload(workload, spec.get());
   }

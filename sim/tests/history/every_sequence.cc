@@ -1,17 +1,21 @@
-// Compares the pure transitions of Marathon's history with
+// Compares the history that Marathon records of its changes with
 // sim/user/specification, for every sequence of six commands.
 
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <ranges>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/definitions/catalog/draft.h"
+#include "core/marathon/projects/records/changes.h"
 #include "core/marathon/projects/records/project_codec.h"
 #include "core/marathon/projects/records/versions.h"
 #include "core/marathon/state/storage/codec.h"
@@ -22,177 +26,199 @@ namespace {
 
 namespace spec = sim::specification;
 
-// Calls the transitions as the engine does when each deployment runs alone. A
-// definition is only the number of its release.
+constexpr char kProject[] = "/p";
+
+std::string IdOf(const std::string& name) {
+  return absl::StrCat(kProject, "/", name);
+}
+
+// A definition has only the number of its release.
+RunSpec Definition(const std::string& name, int release, int instances) {
+  return {.id = IdOf(name),
+          .instances = instances,
+          .labels = {{"QUORATE_COMPOSE_SERVICE", name}},
+          .body = App{.cmd = absl::StrCat(release)}};
+}
+
+// Makes the changes that the routes make, and records them with the code of the
+// engine's observer. It only stands in for the deployments, which run alone and
+// end at once.
 class Transitions {
  public:
   int Deploy(const spec::File& file, spec::Fate fate) {
-    Tick();
-    const RevisionTrees before = trees_;
-    for (auto& [id, tree] : trees_) tree.is_deleted |= !file.contains(id);
-    for (const auto& [id, entry] : file) {
-      RevisionTree& tree = trees_[id];
-      const Redefinition next = {
-          .version = now_,
-          .instances = entry.replicas,
-          .content = Version(std::chrono::seconds(entry.definition.release)),
-          .declares_replicas = true};
-      if (!tree.is_deleted && tree.current().content == next.content &&
-          tree.instances == next.instances)
-        continue;
-      const RevisionId replaced = tree.is_deleted ? kNoRevision : tree.head;
-      Define(tree, next);
-      if (fate != spec::Fate::kWork) {
-        MarkFailed(tree, tree.head);
-      } else if (tree.head != replaced) {
-        MarkWorked(tree, now_);
-      }
+    Draft draft(catalog_, Tick());
+    for (const std::string& id : Ids()) draft.RemoveSpec(id);
+    for (const auto& [name, entry] : file)
+      EXPECT_TRUE(
+          draft.Put(Definition(name, entry.definition.release, entry.replicas))
+              .ok());
+    Change change = std::move(draft).Finish().value();
+    change.declares_replicas = true;
+    const std::set<std::string> moved = Submit(change, Kind::kFiles);
+    if (fate == spec::Fate::kWork) return Succeed(moved);
+    for (const auto& [id, entry] : change.specs) {
+      if (entry.after) MarkFailed(trees_.at(id), trees_.at(id).head);
     }
-    if (fate == spec::Fate::kAreRolledBack) Undo(before);
+    if (fate == spec::Fate::kAreRolledBack)
+      Apply(Revert(catalog_, change, Tick(),
+                   std::bind_front(RevisionOf, std::cref(trees_)))
+                .value());
     Settle();
-    return fate == spec::Fate::kWork ? spec::kSucceeded : spec::kFailed;
+    return spec::kFailed;
   }
 
-  int Scale(const std::string& id, int instances) {
-    Tick();
-    Redefine(id, kNoRevision, instances);
-    return Settle();
+  int Scale(const std::string& name, int instances) {
+    return ScaleTo({{IdOf(name), instances}}, Kind::kEdit);
   }
 
   int Stop() {
-    Tick();
-    for (const std::string& id : Ids()) {
-      if (trees_.at(id).instances == 0) continue;
-      project_.stopped[id] = trees_.at(id).instances;
-      Redefine(id, kNoRevision, 0);
-    }
-    return Settle();
+    InstanceCounts counts;
+    for (const std::string& id : Ids()) counts[id] = 0;
+    return ScaleTo(counts, Kind::kStop);
   }
 
-  int Start() {
-    Tick();
-    for (const auto& [id, count] : project_.stopped)
-      Redefine(id, kNoRevision, count);
-    return Settle();
-  }
+  int Start() { return ScaleTo(project().stopped, Kind::kStart); }
 
-  int Delete(const std::string& id) {
-    if (!Ids().contains(id)) return spec::kRefused;
-    trees_.at(id).is_deleted = true;
+  int Delete(const std::string& name) {
+    const absl::StatusOr<Change> change = Remove(catalog_, IdOf(name), Tick());
+    if (!change.ok()) return spec::kRefused;
+    Submit(*change, Kind::kEdit);
     return Settle();
   }
 
   int ServeLate() {
-    for (auto& [id, tree] : trees_) {
-      if (!tree.is_deleted && tree.instances > 0) MarkWorked(tree, tree.latest);
-    }
-    return Settle();
+    std::set<std::string> ids = Ids();
+    std::erase_if(ids,
+                  [&](const auto& id) { return trees_.at(id).instances == 0; });
+    return Succeed(ids);
   }
 
-  int RollBack(const std::string& id) {
-    RevisionTree& tree = trees_.at(id);
+  int RollBack(const std::string& name) {
+    const RevisionTree& tree = trees_.at(IdOf(name));
     const std::vector<RevisionId> targets = RollbackTargetsOf(tree);
     if (targets.empty()) return spec::kRefused;
-    Tick();
-    Redefine(id, targets[0],
-             InstancesAfterRollback(tree, targets[0], tree.instances));
-    project_.restoring = {VersionToRestore::kOneService};
+    const int count = InstancesAfterRollback(tree, targets[0], tree.instances);
+    Restore(Draft(catalog_, Tick()), {{IdOf(name), {targets[0], count}}},
+            {VersionToRestore::kOneService});
     return Settle();
   }
 
   int RollBack() {
-    const auto previous = PreviousVersion(project_, trees_, Ids());
+    const auto previous = PreviousVersion(project(), trees_, Ids());
     return previous ? RollBackTo(*previous) : spec::kRefused;
   }
 
   int RollBackTo(const VersionToRestore& target) {
-    if (project_.Find(target.number) == nullptr) return spec::kRefused;
-    Tick();
-    const auto services = ServicesAfterRollback(project_, trees_, target);
-    for (auto& [id, tree] : trees_) tree.is_deleted |= !services.contains(id);
-    for (const auto& [id, service] : services) {
-      RevisionTree& tree = trees_.at(id);
-      if (!tree.is_deleted && tree.instances == service.instances &&
-          tree.current().content == tree.all.at(service.revision).content)
-        continue;
-      const bool moves = tree.is_deleted || tree.head != service.revision;
-      Redefine(id, service.revision, service.instances);
-      if (moves) MarkWorked(tree, now_);
-    }
-    project_.restoring = target;
-    return Settle();
+    if (project().Find(target.number) == nullptr) return spec::kRefused;
+    Draft draft(catalog_, Tick());
+    for (const std::string& id : Ids()) draft.RemoveSpec(id);
+    return Succeed(Restore(std::move(draft),
+                           ServicesAfterRollback(project(), trees_, target),
+                           target));
   }
 
   // Replaces the state by what a new leader would load.
   void Reload() {
-    store::State stored = {{ProjectKey("/p"), EncodeProject(project_)}};
-    for (const auto& [number, version] : project_.versions)
-      stored[VersionKey("/p", number)] = EncodeProjectVersion(number, version);
-    project_ = std::move(LoadProjects(stored).value().at("/p"));
+    store::State stored = {{ProjectKey(kProject), EncodeProject(project())}};
+    for (const auto& [number, each] : project().versions)
+      stored[VersionKey(kProject, number)] = EncodeProjectVersion(number, each);
+    projects_ = LoadProjects(stored).value();
     for (auto& [id, tree] : trees_)
       tree = DecodeRevisions(EncodeRevisions(tree)).value();
   }
 
   // The services, and then the versions as in spec::Project::History.
   std::string Describe() const {
+    const Project& project = projects_.at(kProject);
     std::string text;
     for (const auto& [id, tree] : trees_) {
       if (tree.is_deleted) continue;
-      absl::StrAppend(
-          &text, id, " r", io::ToUnixSeconds(tree.current().content), " x",
-          tree.instances,
-          tree.current().outcome == Revision::Outcome::kFailed ? " failed; "
-                                                               : "; ");
+      absl::StrAppend(&text, id.substr(sizeof kProject), " r",
+                      catalog_.FindSpec(id)->app()->cmd, " x", tree.instances,
+                      tree.current().outcome == Revision::Outcome::kFailed
+                          ? " failed; "
+                          : "; ");
     }
-    for (const auto& [number, each] : std::views::reverse(project_.versions)) {
+    for (const auto& [number, each] : std::views::reverse(project.versions)) {
       absl::StrAppend(&text, text.ends_with("; ") ? "" : ", ", number);
-      if (project_.Find(each.previous) != nullptr)
+      if (project.Find(each.previous) != nullptr)
         absl::StrAppend(&text, " from ", each.previous);
-      absl::StrAppend(&text, number == project_.current ? " current" : "",
+      absl::StrAppend(&text, number == project.current ? " current" : "",
                       each.interrupted ? " interrupted" : "");
     }
     return text;
   }
 
  private:
-  void Tick() { now_ += std::chrono::hours(1); }
+  using Kind = Purpose::Kind;
 
-  std::set<std::string> Ids() const {
-    std::set<std::string> ids;
-    for (const auto& [id, tree] : trees_) {
-      if (!tree.is_deleted) ids.insert(id);
-    }
-    return ids;
+  Version Tick() { return now_ += std::chrono::hours(1); }
+  Project& project() { return projects_[kProject]; }
+  std::set<std::string> Ids() const { return ServiceIdsOf(catalog_, kProject); }
+
+  RunSpecPtr DefinitionOf(const std::string& id, RevisionId revision) const {
+    return kept_.at({id, trees_.at(id).all.at(revision).definition});
   }
 
-  // Without `revision`, it only scales.
-  void Redefine(const std::string& id, RevisionId revision, int instances) {
-    RevisionTree& tree = trees_.at(id);
-    Define(tree, {.version = now_,
-                  .instances = instances,
-                  .content = tree.current().content,
-                  .restores = revision});
+  // Returns the services that have another revision now.
+  std::set<std::string> Apply(const Change& change) {
+    catalog_.Apply(change);
+    std::set<std::string> moved;
+    for (const auto& [id, entry] : change.specs) {
+      RevisionTree& tree = trees_[id];
+      const RevisionId former = tree.is_deleted ? kNoRevision : tree.head;
+      RecordDefinition(change, id, project(), tree,
+                       std::bind_front(&Transitions::DefinitionOf, this, id));
+      if (!entry.after) continue;
+      kept_[{id, entry.after->version}] = entry.after;
+      if (tree.head != former) moved.insert(id);
+    }
+    return moved;
   }
 
-  void Undo(const RevisionTrees& before) {
-    Tick();
-    for (auto& [id, tree] : trees_) {
-      if (!before.contains(id) || before.at(id).is_deleted) {
-        tree.is_deleted = true;
-      } else if (tree != before.at(id)) {
-        Redefine(id, tree.RevisionAt(before.at(id).latest),
-                 before.at(id).instances);
-      }
-    }
+  std::set<std::string> Submit(Change change, Kind kind,
+                               const VersionToRestore& target = {}) {
+    change.purpose = {kind, "alice", kProject, kProject, target};
+    std::set<std::string> moved = Apply(change);
+    RecordReturnsInPlace(change, trees_);
+    RecordRequest(change, projects_);
+    return moved;
+  }
+
+  int ScaleTo(const InstanceCounts& counts, Kind kind) {
+    Submit(marathon::Scale(catalog_, counts, Tick()).value(), kind);
+    return Settle();
+  }
+
+  std::set<std::string> Restore(
+      Draft draft, const std::map<std::string, RestoredService>& services,
+      const VersionToRestore& target) {
+    for (const auto& [id, service] : services)
+      EXPECT_TRUE(draft
+                      .Put(*ScaledTo(DefinitionOf(id, service.revision),
+                                     service.instances))
+                      .ok());
+    Change change = std::move(draft).Finish().value();
+    for (const auto& [id, service] : services)
+      change.restored[id] = {service.revision};
+    return Submit(std::move(change), Kind::kRollback, target);
+  }
+
+  int Succeed(const std::set<std::string>& ids) {
+    for (const std::string& id : ids)
+      MarkWorked(trees_.at(id), trees_.at(id).latest);
+    return Settle();
   }
 
   int Settle() {
-    SettleVersion(project_, trees_, Ids());
-    DropOldVersions(project_, 0, [](const ProjectVersion&) { return true; });
+    SettleVersion(project(), trees_, Ids());
+    DropOldVersions(project(), 0, [](const ProjectVersion&) { return true; });
     return spec::kSucceeded;
   }
 
-  Project project_;
+  Catalog catalog_;
+  std::map<std::pair<std::string, Version>, RunSpecPtr> kept_;
+  std::map<std::string, Project> projects_;
   RevisionTrees trees_;
   Version now_ = Version(std::chrono::days(1));
 };

@@ -41,7 +41,7 @@ void CheckRightToForce(Review& review) {
 // A dry run precedes the uploads, and answers with the list of them. A
 // rollback has nothing to upload.
 void CheckUploads(Review& review) {
-  if (review.intent.dry_run && !review.intent.is_rollback) return;
+  if (review.intent.dry_run && !review.intent.is_rollback()) return;
   for (const MissingUpload& missing :
        FindMissingUploads(review.files, review.change)) {
     review.Refuse(InvalidField(
@@ -212,7 +212,7 @@ void RepeatUnfinishedCanaries(const State& state, Change& change) {
         !ConfigDiffers(*entry.before, *entry.after))
       continue;
     auto spec = std::make_shared<RunSpec>(*entry.after);
-    spec->last_config_change_at = change.version;
+    spec->config = change.version;
     entry.after = std::move(spec);
   }
 }
@@ -245,6 +245,7 @@ absl::StatusOr<Admitted> Admit(const Applicant& applicant, EditContext context,
        absl::IsNotFound(edited.status()) ? client::kNotFoundCode : kInvalid});
   if (!valid.ok() && !notes.invalid_change) return valid;
   Change& change = valid.ok() ? *edited : *notes.invalid_change;
+  change.purpose = applicant.intent.purpose;
   const absl::Status allowed =
       Authorize(applicant.caller, context.catalog, change,
                 applicant.engine.options().mesos_user);

@@ -350,7 +350,7 @@ void CheckInheritedVolumes(Review& review) {
 }
 
 void CheckRestoredMounts(Review& review) {
-  if (!review.intent.is_rollback || review.intent.replace_volumes) return;
+  if (!review.intent.is_rollback() || review.intent.replace_volumes) return;
   for (const auto& [before, after] : review.defined) {
     if (after->instances == 0) continue;
     for (const auto& [source, mount] :

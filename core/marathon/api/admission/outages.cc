@@ -75,9 +75,9 @@ void CheckSecretsOfStopped(Review& review) {
     for (const auto& [key, source] : entry.after->secrets) {
       // The command has only just stored the secrets that its files define.
       const bool must_exist =
-          intent.project && !intent.is_rollback
+          intent.project && !intent.is_rollback()
               ? intent.project->external_secrets.contains(source)
-              : intent.is_rollback ||
+              : intent.is_rollback() ||
                     !ConfigDiffers(*entry.before, *entry.after);
       if (!must_exist || !LacksSecret(review.state, *entry.after, source))
         continue;
@@ -97,12 +97,12 @@ void AnnounceOutages(Review& review) {
     const int running = CountReplaced(review.state, entry);
     if (running == 0 || FewestServing(entry, running) > 0) continue;
     const RunSpec& spec = *entry.after;
-    const auto& restored = review.change.restored_revisions;
-    if (restored.contains(id) &&
-        OutgrowsItsStrategy(
-            spec,
-            review.state.revisions.at(id).all.at(restored.at(id)).replicas))
-      continue;
+    const Revision* restored =
+        review.intent.is_rollback() && review.change.restored.contains(id)
+            ? review.state.revisions.at(id).Find(
+                  review.change.restored.at(id).revision)
+            : nullptr;
+    if (restored && OutgrowsItsStrategy(spec, restored->replicas)) continue;
     if (!PoliciesOf(spec).restarts_in_place || spec.instances != 1 ||
         ConfigDiffers(*entry.before, spec)) {
       review.Announce(Consequence::Kind::kOutage, id,
@@ -125,7 +125,7 @@ void AnnounceOutages(Review& review) {
 }
 
 void AnnounceDowngrades(Review& review) {
-  if (!review.intent.is_rollback) return;
+  if (!review.intent.is_rollback()) return;
   for (const auto& [id, clause] : DowngradesOf(review.state, review.change))
     review.Announce(Consequence::Kind::kData, id, clause);
 }

@@ -103,7 +103,7 @@ std::optional<overlay::Service> OverlayServiceOf(const State& state,
   std::map<Version, const RunSpec*> specs;
   const auto add = [&specs](const RunSpecPtr& spec) {
     if (!spec || !IsOnClusterNetwork(*spec)) return false;
-    specs[spec->last_config_change_at] = spec.get();
+    specs[spec->config] = spec.get();
     return true;
   };
   add(state.catalog.FindSpec(id));

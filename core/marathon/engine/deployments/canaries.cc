@@ -12,15 +12,9 @@
 namespace quorate::marathon {
 namespace {
 
-// False for a return to an earlier configuration.
-bool IsNewer(const RunSpec& spec, const RunSpec& other) {
-  return spec.last_config_change_at > other.last_config_change_at;
-}
-
-bool NeedsCanary(const SpecChange& change) {
-  return change.Restarts() && IsNewer(*change.after, *change.before) &&
-         change.before->instances > 0 && IsReplicated(*change.before) &&
-         CanaryPolicyOf(*change.after).instances > 0;
+bool WantsCanaries(const SpecChange& upgrade) {
+  return upgrade.before->instances > 0 && IsReplicated(*upgrade.before) &&
+         CanaryPolicyOf(*upgrade.after).instances > 0;
 }
 
 bool AreCanariesAvailable(const Workload& workload) {
@@ -48,7 +42,7 @@ bool IsScalingStable(const Workload& workload) {
 bool FailsToScaleStable(const Workload& workload) {
   const std::optional<TaskFailure>& failure = workload.last_failure;
   return workload.AwaitsPromotion() && IsScalingStable(workload) && failure &&
-         failure->version < workload.active->last_config_change_at &&
+         failure->version < workload.active->config &&
          failure->time >= workload.active->version;
 }
 
@@ -57,10 +51,8 @@ Change FromStableDefinitions(const State& state, Change change) {
     const Workload* workload = state.FindWorkload(id);
     if (workload == nullptr || !workload->canary || !entry.after) continue;
     const Canary& canary = *workload->canary;
-    if (canary.phase != Canary::Phase::kPromoted &&
-        IsNewer(*entry.after, *canary.stable)) {
+    if (canary.phase != Canary::Phase::kPromoted && !change.GoesBack(id))
       entry.before = canary.stable;
-    }
   }
   return change;
 }
@@ -68,7 +60,7 @@ Change FromStableDefinitions(const State& state, Change change) {
 void Canaries::Begin(const DeploymentPlan& plan) {
   if (!plan.rollback_of.empty()) return;
   for (const auto& [id, change] : plan.change->specs) {
-    if (!NeedsCanary(change)) continue;
+    if (!plan.change->Upgrades(id) || !WantsCanaries(change)) continue;
     Workload& workload = context_.state.WorkloadFor(id);
     if (!workload.canary) {
       workload.canary.emplace();

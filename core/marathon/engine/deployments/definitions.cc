@@ -1,10 +1,12 @@
 #include "core/marathon/engine/deployments/definitions.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <utility>
 
+#include "core/definitions/catalog/edits.h"
 #include "core/definitions/spec/service_policies.h"
 #include "core/marathon/engine/instances/failures.h"
 #include "core/marathon/engine/instances/service_watch.h"
@@ -136,6 +138,12 @@ void MeasureDefinitions(State& state) {
   }
 }
 
+absl::StatusOr<Change> Undo(const State& state, const Change& done,
+                            Version version) {
+  return Revert(state.catalog, done, version,
+                std::bind_front(RevisionOf, std::cref(state.revisions)));
+}
+
 void ApplyChange(Context& context, const ChangePtr& change) {
   if (change->specs.empty() && change->groups.empty()) return;
   State& state = context.state;
@@ -174,8 +182,7 @@ void ApplyChange(Context& context, const ChangePtr& change) {
 void Activate(Context& context, Workload& workload, const RunSpecPtr& spec) {
   const RunSpecPtr old = workload.active;
   if (old == spec || (old && spec && old->version == spec->version)) return;
-  if (!old || !spec ||
-      old->last_config_change_at != spec->last_config_change_at) {
+  if (!old || !spec || old->config != spec->config) {
     EmitHealthChecks(context, Event::Type::kRemoveHealthCheck, old);
     EmitHealthChecks(context, Event::Type::kAddHealthCheck, spec);
     ResetPlacement(workload);

@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "core/marathon/engine/context/context.h"
 #include "core/marathon/state/deployment.h"
 #include "core/marathon/state/workload.h"
@@ -15,6 +16,10 @@ namespace quorate::marathon {
 
 // Fills State::sizes after the state was loaded.
 void MeasureDefinitions(State& state);
+
+// Revert, for the catalog and the revisions of `state`.
+absl::StatusOr<Change> Undo(const State& state, const Change& done,
+                            Version version);
 
 // Applies `change` to the catalog and drops the versions beyond max_versions.
 // What runs is not affected until Activate.

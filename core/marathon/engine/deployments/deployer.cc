@@ -154,21 +154,30 @@ absl::StatusOr<Submitted> Deployer::SubmitAs(std::string id, const Edit& edit,
   if (absl::IsResourceExhausted(status) && state.deployments.size() >= limit)
     ++counters_.dismissed;
   RETURN_IF_ERROR(status);
-  const std::set<std::string> locks = LocksOf(state, *change);
   // It is always drawn, so that later draws do not depend on the client.
   const std::string random_id = context_.random.Uuid();
   if (id.empty() || state.deployments.contains(id) ||
       state.FindOutcome(id) != nullptr)
     id = random_id;
-  const auto stored = std::make_shared<const Change>(*std::move(change));
+  const Submitted submitted =
+      Begin({.id = std::move(id),
+             .change = std::make_shared<const Change>(*std::move(change)),
+             .verify = verify});
+  on_submitted_(submitted);
+  return submitted;
+}
+
+Submitted Deployer::Begin(const DeploymentPlan& draft) {
+  State& state = context_.state;
+  const ChangePtr& change = draft.change;
+  const std::set<std::string> locks = LocksOf(state, *change);
   if (locks.size() == 1) {
     Deployment& running = state.deployments.at(*locks.begin());
-    if (auto joined = JoinedBy(state, running, *stored, verify))
-      return Join(running, *std::move(joined), stored);
+    if (auto joined = JoinedBy(state, running, *change, draft.verify))
+      return Join(running, *std::move(joined), change);
   }
-  const DeploymentPlan draft{.id = id, .change = stored, .verify = verify};
-  return locks.empty() ? Start(stored, draft)
-                       : StartForced(stored, draft, locks);
+  return locks.empty() ? Start(change, draft)
+                       : StartForced(change, draft, locks);
 }
 
 Submitted Deployer::Join(Deployment& running, Deployment joined,
@@ -221,13 +230,15 @@ Submitted Deployer::StartForced(const ChangePtr& change, DeploymentPlan draft,
   if (!takeover.abandoned.specs.empty()) {
     ApplyChange(context_, change);
     const absl::StatusOr<Change> undo =
-        Revert(state.catalog, takeover.abandoned, NextVersion());
+        Undo(state, takeover.abandoned, NextVersion());
     LOG_IF(WARNING, !undo.ok()) << "deployment " << draft.id
                                 << " cannot restore the stable definitions: "
                                 << undo.status().message();
     unapplied = std::make_shared<const Change>(undo.value_or(Change()));
-    for (const auto& [id, entry] : unapplied->specs)
+    for (const auto& [id, entry] : unapplied->specs) {
       takeover.change.specs.at(id).after = entry.after;
+      takeover.change.restored[id] = unapplied->restored.at(id);
+    }
   }
   draft.change = std::make_shared<const Change>(std::move(takeover.change));
   draft.verify = takeover.verify;
@@ -265,12 +276,17 @@ absl::Status Deployer::Cancel(const std::string& id) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<Submitted> Deployer::RollBack(const std::string& id) {
+absl::StatusOr<Submitted> Deployer::RollBack(const std::string& id,
+                                             const Purpose& purpose) {
   if (!progress_.contains(id)) return NoSuchDeployment(id);
   RETURN_IF_ERROR(
       CheckReversible(context_.state, *context_.state.deployments.at(id).plan));
-  return Reverse(id, Result::kCancelled, "It was rolled back by a request.",
-                 {*context_.state.deployments.at(id).plan->change});
+  ASSIGN_OR_RETURN(
+      const Submitted submitted,
+      Reverse(id, Result::kCancelled, "It was rolled back by a request.",
+              {*context_.state.deployments.at(id).plan->change}, purpose));
+  on_submitted_(submitted);
+  return submitted;
 }
 
 Submitted Deployer::Start(const ChangePtr& change, DeploymentPlan draft) {

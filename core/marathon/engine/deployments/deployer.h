@@ -51,7 +51,8 @@ class Deployer {
                                      bool force, bool verify);
   Version NextVersion() const;
   absl::Status Cancel(const std::string& id);
-  absl::StatusOr<Submitted> RollBack(const std::string& id);
+  absl::StatusOr<Submitted> RollBack(const std::string& id,
+                                     const Purpose& purpose);
   absl::Status Promote(Workload& workload, bool force) {
     return canaries_.Promote(workload, force);
   }
@@ -64,7 +65,12 @@ class Deployer {
 
   using OnEnd =
       std::function<void(const DeploymentPlan&, DeploymentOutcome::Result)>;
-  void set_on_end(OnEnd on_end) { on_end_ = std::move(on_end); }
+  using OnSubmitted = std::function<void(const Submitted&)>;
+  // See EngineListener.
+  void set_observers(OnSubmitted on_submitted, OnEnd on_end) {
+    on_submitted_ = std::move(on_submitted);
+    on_end_ = std::move(on_end);
+  }
 
   NameServers& name_servers() { return name_servers_; }
 
@@ -92,6 +98,8 @@ class Deployer {
     std::vector<std::string> codes;  // Why it fails.
   };
 
+  // Carries out an accepted change in one of the three ways below.
+  Submitted Begin(const DeploymentPlan& draft);
   // Applies `change` to the catalog and carries out `draft`, whose steps it
   // fills in.
   Submitted Start(const ChangePtr& change, DeploymentPlan draft);
@@ -144,7 +152,8 @@ class Deployer {
   // The result is empty if `scope` undoes nothing.
   absl::StatusOr<Submitted> Reverse(const std::string& id, Result result,
                                     std::string reason,
-                                    const RollbackScope& scope);
+                                    const RollbackScope& scope,
+                                    const Purpose& purpose);
   // Unlocks the workloads and records the outcome.
   void End(const std::string& id, Result result, const std::string& reason,
            const std::string& rollback_id = "");
@@ -157,6 +166,7 @@ class Deployer {
   // that deployment changed nothing.
   Version last_version_;
   Counters counters_;
+  OnSubmitted on_submitted_;
   OnEnd on_end_;
 };
 

@@ -218,8 +218,7 @@ void Deployer::FailFirstDeployment(const std::string& id, std::string reason) {
   if (!spared.empty())
     absl::StrAppend(&reason, "; nothing was stopped, and these stay deployed: ",
                     absl::StrJoin(spared, ", "));
-  const absl::StatusOr<Change> undo =
-      Revert(state.catalog, unstarted, NextVersion());
+  const absl::StatusOr<Change> undo = Undo(state, unstarted, NextVersion());
   if (!undo.ok()) return Abandon(id, Result::kFailed, reason);
   if (!undo->specs.empty())
     ApplyChange(context_, std::make_shared<const Change>(*undo));
@@ -253,7 +252,8 @@ void Deployer::ReverseOrAbandon(const std::string& id,
                                 const std::string& reason,
                                 const RollbackScope& scope) {
   const absl::Status reversed =
-      Reverse(id, Result::kFailed, reason, scope).status();
+      Reverse(id, Result::kFailed, reason, scope, {Purpose::Kind::kUndo})
+          .status();
   if (reversed.ok()) return;
   Abandon(id, Result::kFailed,
           absl::StrCat(reason, "; later changes prevent a rollback: ",
@@ -262,11 +262,11 @@ void Deployer::ReverseOrAbandon(const std::string& id,
 
 absl::StatusOr<Submitted> Deployer::Reverse(const std::string& id,
                                             Result result, std::string reason,
-                                            const RollbackScope& scope) {
+                                            const RollbackScope& scope,
+                                            const Purpose& purpose) {
   State& state = context_.state;
   const Deployment running = state.deployments.at(id);
-  absl::StatusOr<Change> change =
-      Revert(state.catalog, scope.undone, NextVersion());
+  absl::StatusOr<Change> change = Undo(state, scope.undone, NextVersion());
   // Without a rollback, the definitions of the later steps would take effect.
   if (!change.ok() && result == Result::kFailed) {
     const RevertiblePart part =
@@ -274,9 +274,10 @@ absl::StatusOr<Submitted> Deployer::Reverse(const std::string& id,
     absl::StrAppend(
         &reason, "; later changes keep the rollback from restoring ",
         absl::StrJoin(part.lost, " and "), ": ", change.status().message());
-    change = Revert(state.catalog, part.change, NextVersion());
+    change = Undo(state, part.change, NextVersion());
   }
   if (!change.ok()) return change.status();
+  change->purpose = purpose;
   const std::string rollback_id =
       scope.undone.specs.empty() ? "" : context_.random.Uuid();
   const std::optional<Deployment> rest =
@@ -318,8 +319,7 @@ std::string Deployer::WithdrawWaiting(const std::string& id) {
   if (waiting.specs.empty()) return "";
   const RevertiblePart part =
       FindRevertiblePart(state.catalog, waiting, NextVersion());
-  const absl::StatusOr<Change> undo =
-      Revert(state.catalog, part.change, NextVersion());
+  const absl::StatusOr<Change> undo = Undo(state, part.change, NextVersion());
   if (undo.ok()) ApplyChange(context_, std::make_shared<const Change>(*undo));
   return absl::StrCat(" (the definitions that waited for a one-shot app ",
                       undo.ok() ? "are withdrawn" : "cannot be withdrawn: ",
@@ -332,8 +332,7 @@ void Deployer::Abandon(const std::string& id, Result result,
   absl::StrAppend(&reason, WithdrawWaiting(id));
   const Change pending = PendingRemovals(state, *state.deployments.at(id).plan);
   if (!pending.specs.empty()) {
-    const absl::StatusOr<Change> undo =
-        Revert(state.catalog, pending, NextVersion());
+    const absl::StatusOr<Change> undo = Undo(state, pending, NextVersion());
     if (undo.ok()) ApplyChange(context_, std::make_shared<const Change>(*undo));
     absl::StrAppend(&reason, " (the apps and pods that it omits ",
                     undo.ok() ? "are kept" : "cannot be kept: ",

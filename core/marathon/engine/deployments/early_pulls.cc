@@ -13,17 +13,13 @@
 #include "core/definitions/spec/image_check.h"
 #include "core/definitions/spec/named_mounts.h"
 #include "core/definitions/spec/resolved_image.h"
-#include "core/marathon/engine/context/private_messages.h"
 #include "core/marathon/engine/placement/homes.h"
 #include "core/marathon/engine/placement/launch_queue.h"
 #include "core/protocol/client/causes.h"
-#include "core/protocol/volumes/inquiry_channel.h"
 
 namespace quorate::marathon {
 namespace {
 
-// The id of a question is this, the id of the workload, a blank and a UUID.
-constexpr char kPullQuestion[] = "pull ";
 // For each hundred agents.
 constexpr io::Duration kPullPollInterval = std::chrono::milliseconds(250);
 constexpr io::Duration kWaitForFirstPullAnswer = std::chrono::seconds(10);
@@ -107,8 +103,7 @@ bool LaunchWouldFailToo(const RunSpec& spec, const RunSpec& old,
 }
 
 bool IsOldAndWorking(const Instance& instance, const RunSpec& spec) {
-  return instance.spec->last_config_change_at != spec.last_config_change_at &&
-         !instance.decommissioned &&
+  return instance.spec->config != spec.config && !instance.decommissioned &&
          instance.condition() == Condition::kRunning && instance.PassesChecks();
 }
 
@@ -153,14 +148,13 @@ void EarlyPulls::HoldBack(Workload& workload, std::vector<Instance*>& victims) {
   // A rollback to pinned images must not depend on their tags.
   if (!workload.replacing || !spec ||
       (workload.pinned_images &&
-       workload.pinned_images->config == spec->last_config_change_at) ||
+       workload.pinned_images->config == spec->config) ||
       Mutated(NamedBug("marathon.stops_before_pull"))) {
     upgrades_.erase(workload.id);
     return;
   }
   if (!LeavesTooFew(workload, victims)) return;
-  if (!Serves(workload) ||
-      upgrades_.at(workload.id).config != spec->last_config_change_at)
+  if (!Serves(workload) || upgrades_.at(workload.id).config != spec->config)
     Begin(workload, upgrades_[workload.id]);
   const Upgrade& upgrade = upgrades_.at(workload.id);
   std::erase_if(victims, [&](const Instance* victim) {
@@ -171,28 +165,30 @@ void EarlyPulls::HoldBack(Workload& workload, std::vector<Instance*>& victims) {
 // All agents pull at once, so the later instances need not wait.
 void EarlyPulls::Begin(const Workload& workload, Upgrade& upgrade) {
   const RunSpec& spec = *workload.active;
-  upgrade = {.config = spec.last_config_change_at};
+  upgrade = {.config = spec.config};
   for (const auto& [id, instance] : workload.instances.all()) {
     if (!IsOldAndWorking(instance, spec)) continue;
-    Pull pull{.question = QuestionForImages(spec, instance), .instance_id = id};
-    if (pull.question.images().empty()) continue;
-    Restart(workload.id, pull);
-    upgrade.pulls.emplace(instance.agent->id, std::move(pull));
+    const volumes::Question question = QuestionForImages(spec, instance);
+    if (question.images().empty()) continue;
+    const auto [pull, is_new] =
+        upgrade.pulls.try_emplace(instance.agent->id, Pull{.instance_id = id});
+    if (is_new) Start(pull->first, question, pull->second);
   }
   if (!upgrade.pulls.empty()) Poll(workload.id);
 }
 
-void EarlyPulls::Restart(const std::string& id, Pull& pull) {
+void EarlyPulls::Start(const std::string& agent_id, volumes::Question question,
+                       Pull& pull) {
   pull.phase = Pull::Phase::kPulling;
-  pull.question.set_id(
-      absl::StrCat(kPullQuestion, id, " ", context_.random.Uuid()));
-  pull.deadline = context_.clock.Now() + kWaitForFirstPullAnswer;
+  pull.inquiry = std::make_unique<Inquiry>(
+      inquiries_, agent_id, std::move(question),
+      Inquiry::Options{.timeout = kWaitForFirstPullAnswer,
+                       .on_answer = std::bind_front(OnAnswer, std::ref(pull))});
 }
 
 void EarlyPulls::Poll(const std::string& id) {
   Workload& workload = context_.state.workloads.at(id);
   Upgrade& upgrade = upgrades_.at(id);
-  const io::Instant now = context_.clock.Now();
   bool waits = false;
   for (auto& [agent_id, pull] : upgrade.pulls) {
     if (pull.phase == Pull::Phase::kPulled ||
@@ -200,18 +196,15 @@ void EarlyPulls::Poll(const std::string& id) {
       continue;
     waits = true;
     if (pull.phase == Pull::Phase::kFailed) {
-      if (now < pull.deadline) continue;
-      Restart(id, pull);
+      if (!pull.inquiry->has_timed_out()) continue;
+      Start(agent_id, pull.inquiry->question(), pull);
     }
     const Instance* old = workload.instances.Find(pull.instance_id);
     // Without a master, the agent's silence means nothing.
     if (old != nullptr && !old->confirmed) {
-      pull.deadline = now + kPullTimeout;
-    } else if (old == nullptr || now >= pull.deadline) {
+      pull.inquiry->RenewTimeout(kPullTimeout);
+    } else if (old == nullptr || !pull.inquiry->Poll()) {
       pull.phase = Pull::Phase::kSkipped;
-    } else {
-      calls_.Send(PrivateMessage(agent_id, volumes::kInquiryChannel,
-                                 pull.question.SerializeAsString()));
     }
   }
   context_.Touch(workload);
@@ -221,18 +214,9 @@ void EarlyPulls::Poll(const std::string& id) {
       [this, id] { Poll(id); });
 }
 
-void EarlyPulls::OnAnswer(const std::string& agent_id,
-                          const volumes::Answer& answer) {
-  absl::string_view id = answer.id();
-  if (!absl::ConsumePrefix(&id, kPullQuestion)) return;
-  const auto upgrade = upgrades_.find(std::string(id.substr(0, id.find(' '))));
-  if (upgrade == upgrades_.end()) return;
-  const auto found = upgrade->second.pulls.find(agent_id);
-  if (found == upgrade->second.pulls.end()) return;
-  Pull& pull = found->second;
-  if (pull.question.id() != answer.id() || pull.phase != Pull::Phase::kPulling)
-    return;
-  pull.deadline = context_.clock.Now() + kPullTimeout;
+void EarlyPulls::OnAnswer(Pull& pull, const volumes::Answer& answer) {
+  if (pull.phase != Pull::Phase::kPulling) return;
+  pull.inquiry->RenewTimeout(kPullTimeout);
   pull.message =
       (answer.error() + answer.output()).substr(0, kMaxPullMessageBytes);
   if (answer.has_error()) {

@@ -9,12 +9,12 @@
 #define QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_EARLY_PULLS_H_
 
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
-#include "core/marathon/engine/context/call_queue.h"
 #include "core/marathon/engine/context/context.h"
-#include "core/protocol/volumes/inquiry.pb.h"
+#include "core/marathon/engine/context/inquiry.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {
@@ -29,8 +29,8 @@ bool LaunchWouldFail(const RunSpec& spec, const std::string& error);
 
 class EarlyPulls {
  public:
-  EarlyPulls(Context& context, CallQueue& calls)
-      : context_(context), calls_(calls) {}
+  EarlyPulls(Context& context, Inquiries& inquiries)
+      : context_(context), inquiries_(inquiries) {}
 
   // Removes the instances that must wait from `victims`. Sets the workload's
   // `image_wait`, and its `rejection` if a verified upgrade cannot get its
@@ -41,34 +41,32 @@ class EarlyPulls {
     return upgrades_.contains(workload.id);
   }
 
-  // Ignores an answer that is not about a pull.
-  void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
-
  private:
   struct Pull {
     enum class Phase { kPulling, kPulled, kFailed, kSkipped };
     Phase phase = Phase::kPulling;
-    volumes::Question question;
+    // Its timeout skips a silent agent, or has a failed pull tried again.
+    std::unique_ptr<Inquiry> inquiry;
     std::string instance_id;  // An old instance on the agent.
     std::string message = "asking the agent";
-    // When a silent agent is skipped, or a failed pull is tried again.
-    io::Instant deadline;
     bool used_own_logins = false;  // As in volumes::Answer.
   };
   struct Upgrade {
-    Version config;
+    ConfigId config;
     std::map<std::string, Pull> pulls;  // By agent.
     io::Timer poll;
   };
 
   void Begin(const Workload& workload, Upgrade& upgrade);
-  void Restart(const std::string& id, Pull& pull);
+  void Start(const std::string& agent_id, volumes::Question question,
+             Pull& pull);
+  static void OnAnswer(Pull& pull, const volumes::Answer& answer);
   void Poll(const std::string& id);
   bool MustWait(Workload& workload, const Upgrade& upgrade,
                 const Instance& victim);
 
   Context& context_;
-  CallQueue& calls_;
+  Inquiries& inquiries_;
   std::map<std::string, Upgrade> upgrades_;  // By workload.
 };
 

@@ -270,8 +270,7 @@ bool CrashesOnNewerData(const State& state, const DeploymentPlan& rollback,
   return workload.deploying && entry.Restarts() && last &&
          last->version == entry.after->version &&
          last->condition == Condition::kFailed &&
-         entry.after->last_config_change_at <
-             entry.before->last_config_change_at &&
+         rollback.change->GoesBack(workload.id) &&
          FormerWriterOf(*rollback.change, entry) == &entry &&
          RevisionHasWorked(state, *entry.before) &&
          !MayLackNeighbour(state, workload);

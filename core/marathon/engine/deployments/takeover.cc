@@ -96,7 +96,7 @@ void TakeOverMigrations(const State& state, const Change& forced,
 bool MayJoin(const State& state, const DeploymentPlan& plan,
              const Change& forced, bool verify) {
   if (!plan.rollback_of.empty() || forced.declares_replicas ||
-      !forced.restored_revisions.empty())
+      forced.purpose.kind == Purpose::Kind::kRollback)
     return false;
   bool meets_revision = false;
   for (const auto& [id, entry] : forced.specs) {
@@ -155,6 +155,9 @@ Takeover PlanTakeover(const State& state, const Change& forced, bool verify) {
     const Workload& workload = *state.FindWorkload(id);
     if (workload.deployment_id.empty()) continue;
     if (!entry.Restarts()) {
+      const Change& running = *PlanOf(state, workload).change;
+      if (running.restored.contains(id))
+        takeover.change.restored[id].config = running.restored.at(id).config;
       if (!TakesOverAll()) TakeOverByScaling(state, workload, takeover);
       continue;
     }
@@ -162,8 +165,7 @@ Takeover PlanTakeover(const State& state, const Change& forced, bool verify) {
     // replace the only instances that work.
     const RunSpecPtr serving = StillServing(state, workload);
     if (verify && serving && PlanOf(state, workload).verify &&
-        !workload.canary &&
-        serving->last_config_change_at < entry.after->last_config_change_at) {
+        !workload.canary && !forced.GoesBack(id)) {
       takeover.change.specs.at(id).before = serving;
     }
   }
@@ -185,6 +187,7 @@ std::optional<Deployment> JoinedBy(const State& state,
   Step& current = plan.steps[running.step];
   for (const auto& [id, entry] : forced.specs) {
     const auto [own, is_new] = change.specs.try_emplace(id, entry);
+    if (entry.Restarts()) change.restored.erase(id);
     if (!is_new)
       own->second = Extended(*state.FindWorkload(id), own->second, entry);
     current.push_back(
@@ -220,6 +223,7 @@ std::optional<Deployment> RemainderOf(const State& state,
           (i == running.step && state.FindWorkload(action.id)->deploying);
       if (forced.change->specs.contains(action.id)) {
         change.specs.erase(action.id);
+        change.restored.erase(action.id);
         lost_work |= unfinished;
       } else {
         step.push_back(action);

@@ -57,8 +57,7 @@ void RateAgent(Context& context, const Instance& instance, const Task& task,
                Ending ending) {
   if (ending == Ending::kLost) return;
   const scheduler::LaunchFailures::Launch launch{
-      instance.agent->id, instance.spec->id,
-      instance.spec->last_config_change_at};
+      instance.agent->id, instance.spec->id, instance.spec->config};
   const io::WallTime now = context.clock.WallNow();
   if (ending == Ending::kFinished ||
       HasWorked(instance, task, now, scheduler::LaunchFailures::kEarly)) {
@@ -112,8 +111,7 @@ bool IsFaultOfHost(const Context& context, const Instance& instance,
                    const Task& task) {
   return !task.started_at && task.host_unfit &&
          !context.launch_failures.KeepsFailing(
-             {instance.agent->id, instance.spec->id,
-              instance.spec->last_config_change_at},
+             {instance.agent->id, instance.spec->id, instance.spec->config},
              /*since=*/{}, context.clock.WallNow());
 }
 

@@ -5,11 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/marathon/engine/context/call_queue.h"
-#include "core/marathon/engine/context/private_messages.h"
-#include "core/protocol/volumes/inquiry.pb.h"
-#include "core/protocol/volumes/inquiry_channel.h"
-
 namespace quorate::marathon {
 namespace {
 
@@ -22,14 +17,14 @@ constexpr int kErrorsOfHiddenSockets = 3;
 // once that has proven itself, and until then those of its predecessor.
 std::vector<const Instance*> StandardInstances(const Workload& workload) {
   const std::vector<PortRecord>& records = workload.service_record.ports;
-  const Version active = workload.active->last_config_change_at;
+  const ConfigId active = workload.active->config;
   const bool is_on_trial = (workload.service_record.unproven ||
                             (workload.verifying && workload.replacing)) &&
                            (records.empty() || records.back().config != active);
-  std::map<Version, std::vector<const Instance*>> by_config;
+  std::map<ConfigId, std::vector<const Instance*>> by_config;
   for (const auto& [id, each] : workload.instances.all()) {
     if (each.open_ports && each.PassesChecks() && !each.awaits_readiness)
-      by_config[each.spec->last_config_change_at].push_back(&each);
+      by_config[each.spec->config].push_back(&each);
   }
   if (is_on_trial) by_config.erase(active);
   if (by_config.empty()) return {};
@@ -39,7 +34,17 @@ std::vector<const Instance*> StandardInstances(const Workload& workload) {
 
 }  // namespace
 
-const PortRecord* FindPortRecord(const Workload& workload, Version config) {
+std::unique_ptr<Inquiry> NewSocketInquiry(
+    Inquiries& inquiries, const Instance& instance,
+    std::function<void(const volumes::Answer&)> on_answer) {
+  volumes::Question question;
+  question.set_sockets_of(instance.tasks.front().id);
+  return std::make_unique<Inquiry>(
+      inquiries, instance.agent->id, std::move(question),
+      Inquiry::Options{.on_answer = std::move(on_answer)});
+}
+
+const PortRecord* FindPortRecord(const Workload& workload, ConfigId config) {
   const std::vector<PortRecord>& records = workload.service_record.ports;
   const auto found = std::ranges::find(records, config, &PortRecord::config);
   return found == records.end() ? nullptr : &*found;
@@ -69,19 +74,27 @@ void PortSurvey::Ask(const Instance& instance, io::Duration interval) {
       instance.decommissioned || !instance.confirmed)
     return;
   Process& process = Present(instance);
-  const io::Instant now = context_.clock.Now();
+  if (!process.inquiry)
+    process.inquiry =
+        NewSocketInquiry(inquiries_, instance,
+                         std::bind_front(&PortSurvey::OnAnswer, this, task.id));
+  const std::optional<io::Instant> earlier = process.inquiry->asked_at();
   // The instances of a service thus come to share one timer.
-  if (process.asked_at && now - *process.asked_at < interval * 3 / 4) return;
-  process.asked_at = now;
-  process.unanswered_since = process.unanswered_since.value_or(now);
-  volumes::Question question;
-  question.set_sockets_of(task.id);
-  question.set_id(kPortQuestion + task.id);
-  calls_.SendNow(PrivateMessage(instance.agent->id, volumes::kInquiryChannel,
-                                question.SerializeAsString()));
+  process.inquiry->Poll(interval * 3 / 4);
+  if (!process.unanswered_since && process.inquiry->asked_at() != earlier)
+    process.unanswered_since = process.inquiry->asked_at();
 }
 
-void PortSurvey::OnAnswer(Instance& instance, const volumes::Answer& answer) {
+void PortSurvey::OnAnswer(const std::string& task_id,
+                          const volumes::Answer& answer) {
+  Instance* instance = context_.state.FindByTask(task_id);
+  if (instance == nullptr) return;
+  Take(*instance, answer);
+  const auto on_news = on_news_;
+  on_news(context_.state.WorkloadOf(*instance));
+}
+
+void PortSurvey::Take(Instance& instance, const volumes::Answer& answer) {
   const auto& ports = answer.sockets().listening();
   // An instance that is being stopped may have closed its ports already.
   if (!instance.tasks.front().process.is_up() ||
@@ -99,9 +112,8 @@ void PortSurvey::OnAnswer(Instance& instance, const volumes::Answer& answer) {
                                          : InstanceObservation::kHidden;
   if (!answer.has_sockets()) return;
   const PortSet& open = instance.open_ports.emplace(ports.begin(), ports.end());
-  const PortRecord* known =
-      FindPortRecord(context_.state.WorkloadOf(instance),
-                     instance.spec->last_config_change_at);
+  const PortRecord* known = FindPortRecord(context_.state.WorkloadOf(instance),
+                                           instance.spec->config);
   const bool is_starting =
       known == nullptr || instance.awaits_readiness || instance.awaits_ports;
   if (known != nullptr) {
@@ -126,13 +138,14 @@ std::optional<PortRecord> PortSurvey::Summarize(
   if (instances.empty()) return std::nullopt;
   const RunSpec& spec = *instances.front()->spec;
   const AskedPorts asked = AskedPortsOf(spec);
-  PortRecord record{spec.last_config_change_at, *instances.front()->open_ports};
+  PortRecord record{spec.config, *instances.front()->open_ports};
   record.steady = record.open;
   for (const Instance* each : instances) {
     record.open = PortsAmong(std::move(record.open), *each->open_ports);
     const Process& process = Of(*each);
     for (const auto& [port, time] : process.steady_from) {
-      if (time > process.asked_at) record.steady.erase(port);
+      if (!process.inquiry || time > process.inquiry->asked_at())
+        record.steady.erase(port);
       if ((port >= kFirstEphemeralPort && !asked.declared.contains(port)) ||
           (time != kSteadyFromStart &&
            IsInSparseRange(port, asked.declared, *each->open_ports)))

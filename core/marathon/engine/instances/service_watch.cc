@@ -20,7 +20,6 @@
 #include "core/marathon/engine/rules/holds.h"
 #include "core/marathon/engine/rules/sidecars.h"
 #include "core/marathon/state/replicas.h"
-#include "core/protocol/volumes/inquiry.pb.h"
 
 namespace quorate::marathon {
 namespace {
@@ -165,8 +164,7 @@ std::optional<Version> ConfigThatWorked(const State& state,
     // time.
     const auto kept = workload.versions.find(each.definition);
     const Version config =
-        (kept == workload.versions.end() ? spec : *kept->second)
-            .last_config_change_at;
+        (kept == workload.versions.end() ? spec : *kept->second).config;
     if (FindPortRecord(workload, config) != nullptr ||
         workload.service_record.ports.size() < kMaxPortRecords)
       return config;
@@ -188,7 +186,10 @@ ServiceVerdict VerdictOnProcess(const Instance& instance) {
 
 ServiceWatch::Watched& ServiceWatch::EntryOf(const Workload& workload) {
   if (!watched_.contains(workload.id))
-    watched_.emplace(workload.id, Watched{PortSurvey(context_, calls_)});
+    watched_.emplace(
+        workload.id,
+        Watched{PortSurvey(context_, inquiries_,
+                           [this](const Workload& each) { Wake(each); })});
   Watched& entry = watched_.at(workload.id);
   if (std::exchange(entry.spec, workload.active) == workload.active)
     return entry;
@@ -446,18 +447,6 @@ void ServiceWatch::Wake(const Workload& workload) {
   entry.wake = context_.clock.RunAfter(
       kWakeDelayPerInstance * std::ssize(workload.instances.all()),
       [this, id = workload.id] { Judge(std::string(id)); });
-}
-
-void ServiceWatch::OnAnswer(const std::string& agent_id,
-                            const volumes::Answer& answer) {
-  absl::string_view task_id = answer.id();
-  if (!absl::ConsumePrefix(&task_id, kPortQuestion)) return;
-  Instance* instance = context_.state.FindByTask(std::string(task_id));
-  if (instance == nullptr || instance->agent->id != agent_id) return;
-  const Workload& workload = context_.state.WorkloadOf(*instance);
-  if (!IsWatched(workload.active)) return;
-  EntryOf(workload).survey.OnAnswer(*instance, answer);
-  Wake(workload);
 }
 
 // A pause of this process counts for no more than one poll.

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "core/marathon/engine/context/context.h"
+#include "core/marathon/engine/context/inquiry.h"
 #include "core/marathon/engine/instances/port_survey.h"
 #include "core/marathon/engine/rules/verdict.h"
 
@@ -31,10 +32,10 @@ class ServiceWatch {
  public:
   using OnExpired = std::function<void(Workload&, const ServiceVerdict&)>;
 
-  ServiceWatch(Context& context, CallQueue& calls, Tracker& tracker,
+  ServiceWatch(Context& context, Inquiries& inquiries, Tracker& tracker,
                const RouteWatch& routes, OnExpired on_expired)
       : context_(context),
-        calls_(calls),
+        inquiries_(inquiries),
         tracker_(tracker),
         routes_(routes),
         on_expired_(std::move(on_expired)) {}
@@ -66,7 +67,6 @@ class ServiceWatch {
   void RenewDeadline(const Workload& workload);
   // Judges the workload soon, in another turn.
   void Wake(const Workload& workload);
-  void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
 
  private:
   // The causes of the last judgement are charged with the time since.
@@ -109,7 +109,7 @@ class ServiceWatch {
             const std::vector<const Instance*>& pending);
 
   Context& context_;
-  CallQueue& calls_;
+  Inquiries& inquiries_;
   Tracker& tracker_;
   const RouteWatch& routes_;
   const OnExpired on_expired_;

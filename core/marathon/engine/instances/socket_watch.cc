@@ -2,22 +2,18 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <utility>
 
-#include "absl/strings/strip.h"
 #include "core/definitions/spec/encoding.h"
 #include "core/definitions/spec/modes.h"
 #include "core/definitions/spec/policy.h"
 #include "core/definitions/spec/service_policies.h"
-#include "core/marathon/engine/context/private_messages.h"
+#include "core/marathon/engine/instances/port_survey.h"
 #include "core/marathon/state/durations.h"
-#include "core/protocol/volumes/inquiry_channel.h"
 
 namespace quorate::marathon {
 namespace {
-
-// The id of a question is this, and the id of the task.
-constexpr char kConnectionQuestion[] = "connections ";
 
 constexpr io::Duration kSocketPoll = std::chrono::milliseconds(250);
 // The connections of a pool never close, so each instance may take this long.
@@ -102,22 +98,19 @@ void SocketWatch::Ask(const Instance& instance) {
   if (instance.condition() != Condition::kRunning ||
       !instance.tasks.front().process.is_up())
     return;
-  volumes::Question question;
-  question.set_sockets_of(instance.tasks.front().id);
-  question.set_id(kConnectionQuestion + question.sockets_of());
-  calls_.SendNow(PrivateMessage(instance.agent->id, volumes::kInquiryChannel,
-                                question.SerializeAsString()));
+  const std::string& id = instance.tasks.front().id;
+  std::unique_ptr<Inquiry>& inquiry = stops_.at(id).connections;
+  if (!inquiry)
+    inquiry =
+        NewSocketInquiry(inquiries_, instance,
+                         std::bind_front(&SocketWatch::OnAnswer, this, id));
+  inquiry->Ask();
 }
 
-void SocketWatch::OnAnswer(const std::string& agent_id,
+void SocketWatch::OnAnswer(const std::string& id,
                            const volumes::Answer& answer) {
-  withdrawals_.OnAnswer(agent_id, answer);
-  const std::string id(absl::StripPrefix(answer.id(), kConnectionQuestion));
   const Instance* instance = context_.state.FindByTask(id);
-  if (id == answer.id() || instance == nullptr || !stops_.contains(id) ||
-      instance->agent->id != agent_id ||
-      !instance->tasks.front().process.is_up())
-    return;
+  if (instance == nullptr || !instance->tasks.front().process.is_up()) return;
   Stop& stop = stops_.at(id);
   // An instance whose connections are unknown gets the whole drain time.
   const bool is_done = answer.has_sockets()
@@ -125,7 +118,7 @@ void SocketWatch::OnAnswer(const std::string& agent_id,
                            : HasPassed(context_, stop.due);
   if (!is_done || std::exchange(stop.killed, true)) return;
   killer_.Forget(id);
-  killer_.Kill(id, agent_id);
+  killer_.Kill(id, instance->agent->id);
 }
 
 }  // namespace quorate::marathon

@@ -92,8 +92,7 @@ OutdatedInstances CountOutdated(const Workload& workload,
       workload.instances.Live(Config::kCurrent) >= workload.Wanted();
   for (const auto& [id, each] : workload.instances.all()) {
     if ((is_whole && each.inactive) ||
-        (spec &&
-         each.spec->last_config_change_at == spec->last_config_change_at))
+        (spec && each.spec->config == spec->config))
       continue;
     ++outdated.all;
     outdated.live += !each.decommissioned;

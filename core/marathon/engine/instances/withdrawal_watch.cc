@@ -5,14 +5,11 @@
 
 #include "core/definitions/spec/encoding.h"
 #include "core/definitions/spec/policy.h"
-#include "core/marathon/engine/context/private_messages.h"
 #include "core/network/addresses/addresses.h"
-#include "core/protocol/volumes/inquiry_channel.h"
 
 namespace quorate::marathon {
 namespace {
 
-constexpr char kRoutesQuestion[] = "routes";
 constexpr io::Duration kRoutesPoll = std::chrono::milliseconds(50);
 // In a larger cluster, asking every agent would cost more than it saves.
 constexpr size_t kMaxAskedAgents = 50;
@@ -59,7 +56,6 @@ void WithdrawalWatch::OnBalancerReport(const std::string& name,
 
 void WithdrawalWatch::OnAnswer(const std::string& agent_id,
                                const volumes::Answer& answer) {
-  if (answer.id() != kRoutesQuestion) return;
   const std::set<uint32_t> unrouted(answer.unrouted().begin(),
                                     answer.unrouted().end());
   for (auto& [id, withdrawal] : withdrawals_) {
@@ -99,12 +95,17 @@ void WithdrawalWatch::Poll() {
       questions[agent_id].add_routes_to(withdrawal.address);
   }
   for (auto& [agent_id, question] : questions) {
-    question.set_id(kRoutesQuestion);
-    calls_.SendNow(PrivateMessage(agent_id, volumes::kInquiryChannel,
-                                  question.SerializeAsString()));
+    const Inquiry::Options options = {
+        .on_answer =
+            std::bind_front(&WithdrawalWatch::OnAnswer, this, agent_id)};
+    Inquiry& inquiry =
+        routes_.try_emplace(agent_id, inquiries_, agent_id, question, options)
+            .first->second;
+    inquiry.question() = std::move(question);
+    inquiry.Ask();
   }
-  if (!withdrawals_.empty())
-    poll_ = context_.clock.RunAfter(kRoutesPoll, [this] { Poll(); });
+  if (withdrawals_.empty()) return routes_.clear();
+  poll_ = context_.clock.RunAfter(kRoutesPoll, [this] { Poll(); });
 }
 
 }  // namespace quorate::marathon

@@ -15,9 +15,8 @@
 #include <string>
 #include <utility>
 
-#include "core/marathon/engine/context/call_queue.h"
 #include "core/marathon/engine/context/context.h"
-#include "core/protocol/volumes/inquiry.pb.h"
+#include "core/marathon/engine/context/inquiry.h"
 
 namespace quorate::marathon {
 
@@ -26,9 +25,10 @@ class WithdrawalWatch {
   using OnOutOfUse = std::function<void(const std::string& task_id)>;
 
   // `on_out_of_use` must not call this object.
-  WithdrawalWatch(Context& context, CallQueue& calls, OnOutOfUse on_out_of_use)
+  WithdrawalWatch(Context& context, Inquiries& inquiries,
+                  OnOutOfUse on_out_of_use)
       : context_(context),
-        calls_(calls),
+        inquiries_(inquiries),
         on_out_of_use_(std::move(on_out_of_use)),
         started_at_(context.clock.Now()) {}
 
@@ -39,7 +39,6 @@ class WithdrawalWatch {
   // Replaces the tasks that the load balancer `name` no longer uses.
   void OnBalancerReport(const std::string& name,
                         std::set<std::string> task_ids);
-  void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
 
  private:
   struct Withdrawal {
@@ -54,15 +53,17 @@ class WithdrawalWatch {
   };
 
   bool HaveBalancersDropped(const std::string& task_id) const;
+  void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
   void Conclude();
   void Poll();
 
   Context& context_;
-  CallQueue& calls_;
+  Inquiries& inquiries_;
   const OnOutOfUse on_out_of_use_;
   const io::Instant started_at_;
   std::map<std::string, Withdrawal> withdrawals_;  // By task id.
   std::map<std::string, Report> reports_;          // By the balancer's name.
+  std::map<std::string, Inquiry> routes_;          // By agent id.
   io::Timer poll_;
 };
 

@@ -71,7 +71,7 @@ void AgentRanking::CountNeighbours(const State& state) {
 
 AgentRanking::Cost AgentRanking::CostOf(const Agent& agent) const {
   const scheduler::LaunchFailures::Launch launch{agent.id, spec_.id,
-                                                 spec_.last_config_change_at};
+                                                 spec_.config};
   Cost cost{.crowding = crowding_.Of(agent),
             .failures = failures_.Penalty(launch, now_)};
   cost.failing =

@@ -140,8 +140,7 @@ std::vector<std::string> ServicesToSpare(const State& state,
     // The instances of a service that was being deleted say nothing about the
     // definition that has brought it back.
     if (!IsFirstStart(state, entry) || !workload.active ||
-        workload.active->last_config_change_at !=
-            entry.after->last_config_change_at ||
+        workload.active->config != entry.after->config ||
         (workload.instances.Live(Config::kCurrent) == 0 &&
          workload.finished_runs == 0) ||
         (RunsOnce(*entry.after) && (workload.suspended || !is_first)))

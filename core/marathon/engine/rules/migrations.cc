@@ -18,9 +18,10 @@
 namespace quorate::marathon {
 namespace {
 
+// A migration that has succeeded stands for all earlier ones.
 bool IsDueToRun(const Workload& workload, const RunSpecPtr& spec) {
   return spec && RunsOnce(*spec) && spec->instances > 0 &&
-         spec->last_config_change_at > workload.completed_config;
+         spec->config > workload.completed_config;
 }
 
 // True if activating `spec` starts a configuration that does not run now.
@@ -34,18 +35,19 @@ bool StartsConfiguration(const Workload* workload, const RunSpecPtr& spec) {
 
 // A configuration needs the migration as it was defined at its own time, or a
 // later one. Stopping the migration or rolling it back does not waive that.
-bool IsOwed(const Workload& migration, const Change& change, Version config) {
+// `is_new` says that `change` introduces that configuration.
+bool IsOwed(const Workload& migration, const Change& change, ConfigId config,
+            bool is_new = false) {
   if (const auto it = change.specs.find(migration.id);
       it != change.specs.end()) {
     const SpecChange& entry = it->second;
-    if (IsDueToRun(migration, entry.after) ||
-        (entry.Restarts() && config == change.version))
+    if (IsDueToRun(migration, entry.after) || (entry.Restarts() && is_new))
       return false;
   }
   const auto later = migration.versions.upper_bound(config);
   if (later == migration.versions.begin()) return false;
   const RunSpec& needed = *std::prev(later)->second;
-  return needed.last_config_change_at > migration.completed_config &&
+  return needed.config > migration.completed_config &&
          std::ranges::any_of(migration.versions, [&](const auto& each) {
            return IsDueToRun(migration, each.second) &&
                   !ConfigDiffers(*each.second, needed);
@@ -69,13 +71,13 @@ absl::Status SkipsMigration(const std::string& id, const Workload& migration) {
 absl::Status CheckStartedDefinitions(const State& state, const Change& change) {
   const Catalog& catalog = state.catalog;
   const Overlay next(catalog, change);
-  std::set<std::tuple<std::string, Version, bool>> checked;
+  std::set<std::tuple<std::string, ConfigId, bool>> checked;
   for (const auto& [id, entry] : change.specs) {
     if (!StartsConfiguration(state.FindWorkload(id), entry.after)) continue;
-    const Version config = entry.after->last_config_change_at;
+    const ConfigId config = entry.after->config;
+    const bool is_new = change.Introduces(id);
     const bool only_direct =
-        config == change.version &&
-        !PoliciesOf(*entry.after).awaits_indirect_migrations;
+        is_new && !PoliciesOf(*entry.after).awaits_indirect_migrations;
     std::vector<std::string> ids =
         PrerequisitesOf(catalog, change, *entry.after);
     for (size_t i = 0; i < ids.size(); ++i) {
@@ -85,7 +87,7 @@ absl::Status CheckStartedDefinitions(const State& state, const Change& change) {
            named ? std::vector{named} : next.SpecsBelow(ids[i])) {
         const Workload* needed = state.FindWorkload(spec->id);
         if (needed != nullptr && RunsOnce(*spec) &&
-            IsOwed(*needed, change, config))
+            IsOwed(*needed, change, config, is_new))
           return SkipsMigration(id, *needed);
         if (!only_direct)
           std::ranges::move(PrerequisitesOf(catalog, change, *spec),
@@ -107,7 +109,7 @@ absl::Status CheckRemovedMigrations(const State& state, const Change& change) {
          Overlay(state.catalog, change).SpecsBelow(ParentId(id))) {
       if (spec->instances > 0 ||
           std::ranges::count(spec->dependencies, id) == 0 ||
-          !IsOwed(*state.FindWorkload(id), {}, spec->last_config_change_at))
+          !IsOwed(*state.FindWorkload(id), {}, spec->config))
         continue;
       return InvalidField(
           "/dependencies",

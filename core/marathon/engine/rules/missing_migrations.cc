@@ -42,7 +42,7 @@ std::vector<CopyWithGaps> CopiesWithGaps(const State& state) {
 
 // After a rollback, the time of the earlier configuration stands for its run.
 io::WallTime TimeOfMigration(const Workload& migration) {
-  const Version config = migration.active->last_config_change_at;
+  const Version config = migration.active->config;
   return config == migration.completed_config
              ? migration.completed_at.value_or(config)
              : config;

@@ -31,7 +31,7 @@ bool HandsOverFiles(const Workload& workload) {
   if (previous != workload.versions.rend() && previous->first == spec.version)
     ++previous;
   if (previous == workload.versions.rend() ||
-      previous->second->last_config_change_at == spec.last_config_change_at ||
+      previous->second->config == spec.config ||
       NeedsNewInstances(*previous->second, spec))
     return false;
   // A restart may also finish an upgrade that was stopped halfway.
@@ -74,13 +74,12 @@ RunSpecPtr WithPresentStrategy(const Workload& workload, RunSpecPtr spec,
 void SwitchFinishedRuns(Workload& workload, const RunSpecPtr& next,
                         bool is_rollback) {
   using enum Availability;
-  const int earlier =
-      next && next->last_config_change_at == workload.finished_config
-          ? std::exchange(workload.finished_config_runs, 0)
-          : 0;
+  const int earlier = next && next->config == workload.finished_config
+                          ? std::exchange(workload.finished_config_runs, 0)
+                          : 0;
   if (workload.finished_runs > 0 && workload.active &&
       !RunsOnce(*workload.active)) {
-    workload.finished_config = workload.active->last_config_change_at;
+    workload.finished_config = workload.active->config;
     workload.finished_config_runs = workload.finished_runs;
   }
   workload.finished_runs = is_rollback ? earlier : 0;
@@ -135,8 +134,7 @@ std::vector<Instance*> VictimsOf(const Workload& workload,
 
 void SwitchModeState(Workload& workload, const RunSpecPtr& next,
                      bool is_rollback) {
-  if (!workload.active || !next ||
-      workload.active->last_config_change_at != next->last_config_change_at) {
+  if (!workload.active || !next || workload.active->config != next->config) {
     workload.agents.reset();
     SwitchFinishedRuns(workload, next, is_rollback);
   }
@@ -155,7 +153,7 @@ void CountFinishedRun(Workload& workload) {
 }
 
 void MarkCompleted(Workload& workload) {
-  workload.completed_config = workload.active->last_config_change_at;
+  workload.completed_config = workload.active->config;
 }
 
 void FillVacancy(Workload& workload, const std::string& agent_id) {

@@ -26,9 +26,9 @@ void AddDigest(const std::string& digest, mesos::v1::TaskInfo& task) {
     absl::StrAppend(name, "@", digest);
 }
 
-void PinImagesOf(Version config, Workload& workload) {
+void PinImagesOf(ConfigId config, Workload& workload) {
   for (const auto& [id, instance] : workload.instances.all()) {
-    if (instance.spec->last_config_change_at != config ||
+    if (instance.spec->config != config ||
         instance.condition() != Condition::kRunning ||
         !instance.PassesChecks() ||
         std::ranges::all_of(instance.tasks, &std::string::empty,
@@ -58,17 +58,15 @@ std::string ImageDigestOf(const mesos::v1::TaskStatus& status) {
 
 void PinReplacedImages(const Change& change, State& state) {
   for (const auto& [id, entry] : change.specs) {
-    if (!entry.Restarts()) continue;
-    const Version replaced = entry.before->last_config_change_at;
-    if (replaced < entry.after->last_config_change_at)
-      PinImagesOf(replaced, state.WorkloadFor(id));
+    if (change.Upgrades(id))
+      PinImagesOf(entry.before->config, state.WorkloadFor(id));
   }
 }
 
 void UsePinnedImages(const Workload& workload, const RunSpec& spec,
                      mesos::v1::Offer::Operation& launch) {
   const std::optional<PinnedImages>& pinned = workload.pinned_images;
-  if (!pinned || pinned->config != spec.last_config_change_at) return;
+  if (!pinned || pinned->config != spec.config) return;
   auto& tasks = spec.pod() ? *launch.mutable_launch_group()
                                   ->mutable_task_group()
                                   ->mutable_tasks()

@@ -4,24 +4,16 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "core/definitions/spec/file_mounts.h"
 #include "core/definitions/spec/id.h"
-#include "core/marathon/engine/context/call_queue.h"
-#include "core/marathon/engine/context/private_messages.h"
 #include "core/marathon/state/slots.h"
 #include "core/protocol/problems/remedies.h"
-#include "core/protocol/volumes/inquiry.pb.h"
-#include "core/protocol/volumes/inquiry_channel.h"
 
 namespace quorate::marathon {
 namespace {
 
 constexpr io::Duration kFindingLifetime = std::chrono::minutes(10);
 constexpr io::Duration kEndedFindingLifetime = std::chrono::days(1);
-// The ids of questions begin with these.
-constexpr char kLivePrefix[] = "written by ";
-constexpr char kEndedPrefix[] = "left by ";
 // In WrittenUploads::digests, this key marks changes that an upgrade would
 // drop. It is no path, so it matches no upload.
 constexpr char kOnlyForDefinition[] = "";
@@ -75,22 +67,25 @@ std::set<std::string> WrittenFiles::Follow(const Workload& workload) {
     finding.task_id = instance.tasks.front().id;
     finding.agent_id = instance.agent->id;
     finding.slot = instance.slot;
-    finding.has_ended = false;
+    if (std::exchange(finding.has_ended, false)) finding.inquiry.reset();
     ExpireAfter(key, kFindingLifetime);
     live.insert(key);
   }
   return live;
 }
 
-void WrittenFiles::Ask(const std::string& key, Finding& finding) {
-  if (context_.clock.Now() < finding.next_question || !calls_.subscribed())
-    return;
-  finding.next_question = context_.clock.Now() + kPause;
-  volumes::Question question;
-  question.set_id((finding.has_ended ? kEndedPrefix : kLivePrefix) + key);
-  question.set_written_by(finding.task_id);
-  calls_.Send(PrivateMessage(finding.agent_id, volumes::kInquiryChannel,
-                             question.SerializeAsString()));
+void WrittenFiles::Ask(const std::string& key, io::Duration pause) {
+  if (!inquiries_.can_ask()) return;
+  Finding& finding = findings_.at(key);
+  if (!finding.inquiry) {
+    volumes::Question question;
+    question.set_written_by(finding.task_id);
+    finding.inquiry = std::make_unique<Inquiry>(
+        inquiries_, finding.agent_id, std::move(question),
+        Inquiry::Options{
+            .on_answer = std::bind_front(&WrittenFiles::OnAnswer, this, key)});
+  }
+  finding.inquiry->Poll(pause);
 }
 
 // An ended task is asked about too, since it may have written while it stopped.
@@ -115,6 +110,7 @@ WrittenFiles::Changes WrittenFiles::Poll(const Workload& workload) {
         continue;
       }
       finding.has_ended = true;
+      finding.inquiry.reset();
       ExpireAfter(key, kEndedFindingLifetime);
     }
     const bool is_awaited = finding.has_ended && workload.Wanted() > 0 &&
@@ -125,20 +121,19 @@ WrittenFiles::Changes WrittenFiles::Poll(const Workload& workload) {
       (finding.has_ended ? changes.left_behind[finding.agent_id] : changes.live)
           .insert(path);
     }
-    Ask(key, finding);
+    Ask(key, kPause);
   }
   return changes;
 }
 
 void WrittenFiles::AskNow(const Workload& workload,
                           std::set<std::string>& awaited) {
-  if (!calls_.subscribed() || !workload.active ||
+  if (!inquiries_.can_ask() || !workload.active ||
       WritableUploadsOf(*workload.active).empty())
     return;
   for (const std::string& key : Follow(workload)) {
-    Finding& finding = findings_.at(key);
-    if (context_.state.agents.IsSilent(finding.agent_id)) continue;
-    finding.next_question = io::Instant::min();
+    if (context_.state.agents.IsSilent(findings_.at(key).agent_id)) continue;
+    Ask(key, io::Duration::zero());
     awaited.insert(key);
   }
   Poll(workload);
@@ -205,23 +200,18 @@ void WrittenFiles::Store(const Finding& finding) {
   context_.Save(*workload);
 }
 
-void WrittenFiles::OnAnswer(const std::string& agent_id,
+void WrittenFiles::OnAnswer(const std::string& key,
                             const volumes::Answer& answer) {
-  absl::string_view key = answer.id();
-  const bool has_ended = absl::ConsumePrefix(&key, kEndedPrefix);
-  if (!has_ended && !absl::ConsumePrefix(&key, kLivePrefix)) return;
   for (Refreshing& each : refreshing_) {
-    if (each.awaited.erase(std::string(key)) > 0 && each.awaited.empty())
+    if (each.awaited.erase(key) > 0 && each.awaited.empty())
       each.timer = context_.clock.RunAfter(io::Duration::zero(), each.finish);
   }
-  const auto found = findings_.find(std::string(key));
-  if (found == findings_.end() || found->second.agent_id != agent_id ||
-      found->second.has_ended != has_ended || answer.has_error())
-    return;
-  found->second.paths = {answer.written().begin(), answer.written().end()};
-  found->second.outlasts_upgrade = !answer.volumes().empty();
-  Store(found->second);
-  if (has_ended && answer.written().empty()) findings_.erase(found);
+  if (answer.has_error()) return;
+  Finding& finding = findings_.at(key);
+  finding.paths = {answer.written().begin(), answer.written().end()};
+  finding.outlasts_upgrade = !answer.volumes().empty();
+  Store(finding);
+  if (finding.has_ended && finding.paths.empty()) findings_.erase(key);
 }
 
 std::set<std::string> ReleaseHome(Context& context, const std::string& agent_id,

@@ -10,19 +10,15 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 
 #include "core/marathon/engine/context/context.h"
+#include "core/marathon/engine/context/inquiry.h"
 #include "core/protocol/problems/remedies.h"
 
-namespace quorate::volumes {
-class Answer;
-}
-
 namespace quorate::marathon {
-
-class CallQueue;
 
 class WrittenFiles {
  public:
@@ -37,8 +33,8 @@ class WrittenFiles {
     std::map<std::string, std::set<std::string>> left_behind;
   };
 
-  WrittenFiles(Context& context, CallQueue& calls)
-      : context_(context), calls_(calls) {}
+  WrittenFiles(Context& context, Inquiries& inquiries)
+      : context_(context), inquiries_(inquiries) {}
 
   // Returns what the last answers said, and asks again if the pause is over.
   Changes Poll(const Workload& workload);
@@ -49,8 +45,6 @@ class WrittenFiles {
   // The same for the services that have an instance on one of these agents.
   void RefreshOn(const std::set<std::string>& agent_ids,
                  std::function<void()> done);
-  // Ignores an answer to any other question.
-  void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
 
  private:
   struct Finding {
@@ -61,7 +55,7 @@ class WrittenFiles {
     std::set<std::string> paths;
     bool outlasts_upgrade = false;  // The agent has said so of `paths`.
     bool has_ended = false;
-    io::Instant next_question = io::Instant::min();
+    std::unique_ptr<Inquiry> inquiry;  // A new one follows `has_ended`.
     io::Timer expiry;
   };
 
@@ -76,11 +70,12 @@ class WrittenFiles {
   void AskNow(const Workload& workload, std::set<std::string>& awaited);
   void Await(std::set<std::string> awaited, std::function<void()> done);
   void ExpireAfter(const std::string& key, io::Duration lifetime);
-  void Ask(const std::string& key, Finding& finding);
+  void Ask(const std::string& key, io::Duration pause);
+  void OnAnswer(const std::string& key, const volumes::Answer& answer);
   void Store(const Finding& finding);
 
   Context& context_;
-  CallQueue& calls_;
+  Inquiries& inquiries_;
   std::map<std::string, Finding> findings_;  // By "APP TASK".
   std::list<Refreshing> refreshing_;
 };

@@ -67,7 +67,7 @@ void PutTaskStats(const RunSpec& app, const Instances& instances,
     return instance->spec->version >= app.last_scaling_at;
   };
   const auto is_latest = [&](const Instance* instance) {
-    return instance->spec->last_config_change_at == app.last_config_change_at;
+    return instance->spec->config == app.config;
   };
   ObjectWriter stats = out.Object("taskStats");
   PutStats("startedAfterLastScaling", instances, is_recent, now, stats);

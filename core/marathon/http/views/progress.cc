@@ -71,8 +71,7 @@ std::string UnmountedVolumesOf(const Workload& workload) {
   if (!spec || RunsOnce(*spec)) return "";
   if (ImageVolumesOf(*spec) == ImageVolumes::kDiscard) return "";
   for (const auto& [id, instance] : workload.instances.all()) {
-    if (instance.spec->last_config_change_at != spec->last_config_change_at)
-      continue;
+    if (instance.spec->config != spec->config) continue;
     for (const Task& task : instance.tasks) {
       if (!task.unmounted_volumes.empty()) return task.unmounted_volumes;
     }

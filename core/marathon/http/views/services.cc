@@ -275,7 +275,7 @@ struct RoutedVersion {
 std::vector<RoutedVersion> RoutedVersions(const RunSpec& app,
                                           const Instances& instances) {
   const auto key = [](const RunSpec& spec) {
-    return std::pair(spec.last_config_change_at, SettingsVersionOf(spec));
+    return std::pair(spec.config, SettingsVersionOf(spec));
   };
   std::map<std::pair<Version, Version>, RoutedVersion> configs;
   for (const Instance* instance : instances) {

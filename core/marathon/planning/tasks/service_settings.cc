@@ -23,9 +23,8 @@ std::string ContainerDigestOf(const RunSpec& spec, Version created_at) {
       {.id = spec.id, .task = service.task, .mounts = service.mounts});
   // An agent would otherwise copy the files of the predecessor, which still
   // runs.
-  container.version = service.upgrade.restart_starts_first
-                          ? spec.last_config_change_at
-                          : created_at;
+  container.version =
+      service.upgrade.restart_starts_first ? spec.config : created_at;
   return crypto::Sha256(EncodeSpec(container));
 }
 

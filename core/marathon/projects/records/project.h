@@ -67,14 +67,6 @@ struct ProjectVersion {
   ServiceOrigins origins = {};  // One for each of `services`.
 };
 
-struct VersionToRestore {
-  // The number during the rollback of a single service.
-  static constexpr int64_t kOneService = -1;
-
-  int64_t number = 0;
-  bool is_partial = false;  // The revisions that were undone stay undone.
-};
-
 struct Project {
   // Null unless that version is kept.
   const ProjectVersion* Find(int64_t number) const;

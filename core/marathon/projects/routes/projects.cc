@@ -193,18 +193,19 @@ std::string HowToStart(const Call& call) {
 }
 
 http::Response ScaleProject(const Call& call, const InstanceCounts& counts,
-                            const Render& render) {
+                            Purpose::Kind kind) {
   if (ServicesOf(call.catalog(), call.id).empty())
     return MessageResponse(404,
                            absl::StrCat("There is no project '", call.id, "'"));
   Intent intent = IntentOf(call);
+  intent.purpose = PurposeOf(call, kind, call.id);
   intent.verify = call.query.Flag("verify", true);
   return Deploy(
       call,
       [&](const EditContext& context) {
         return Scale(context.catalog, counts, context.version);
       },
-      render, intent);
+      DeploymentResult, intent);
 }
 
 bool Embeds(const Call& call, const char* part) {
@@ -380,6 +381,9 @@ http::Response PutProject(const Call& call) {
   Intent intent = IntentOf(call);
   intent.verify = call.query.Flag("verify", true);
   intent.project = request.intent;
+  intent.purpose = PurposeOf(
+      call, *is_commit ? Purpose::Kind::kCommit : Purpose::Kind::kFiles,
+      call.id);
   const RequestEdit edit = [&](const EditContext& context) {
     return EditProject(call, request, context);
   };
@@ -392,19 +396,15 @@ http::Response PutProject(const Call& call) {
       return MessageResponse(409, "These files change services; deploy them");
     call.projects.RenewDeadlines(call.id);
     if (!*is_commit) call.projects.commits.Overrule(call.id);
-    call.projects.history.OnSameFiles(call.id, request.source,
-                                      OriginsAfter(request, admitted->change));
+    call.projects.history.ReplaceFiles(call.id, request.source,
+                                       OriginsAfter(request, admitted->change));
     return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });
   }
   return Deploy(
       call, edit,
       [&](const Submitted& submitted) {
-        call.projects.RenewDeadlines(call.id);
-        if (*is_commit)
-          call.projects.commits.OnSubmitted(call.id, submitted.deployment_id);
-        call.projects.history.OnDeploy(
-            call.id, *submitted.change, call.request.principal.value_or(""),
-            request.source, OriginsAfter(request, *submitted.change));
+        call.projects.history.ProposeFiles(
+            call.id, request.source, OriginsAfter(request, *submitted.change));
         return DeploymentResult(submitted);
       },
       intent);
@@ -414,11 +414,7 @@ http::Response StopProject(const Call& call) {
   InstanceCounts counts;
   for (const auto& [id, spec] : ServicesOf(call.catalog(), call.id))
     counts[id] = 0;
-  return ScaleProject(call, counts, [&](const Submitted& submitted) {
-    call.projects.history.OnStop(call.id, *submitted.change);
-    call.projects.commits.OnStop(call.id);
-    return DeploymentResult(submitted);
-  });
+  return ScaleProject(call, counts, Purpose::Kind::kStop);
 }
 
 http::Response StartProject(const Call& call) {
@@ -435,10 +431,7 @@ http::Response StartProject(const Call& call) {
                                    " were stopped one by one; scale them, "
                                    "or deploy the project again"))));
   }
-  // Otherwise the end of the deployment lets the commits go on.
-  if (counts.empty() && !IntentOf(call).dry_run)
-    call.projects.commits.SetPaused(call.id, false);
-  return ScaleProject(call, counts, DeploymentResult);
+  return ScaleProject(call, counts, Purpose::Kind::kStart);
 }
 
 http::Response RestartProject(const Call& call) {

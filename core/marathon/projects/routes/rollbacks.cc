@@ -6,7 +6,6 @@
 // that names neither goes further back each time, so a client that retries
 // first asks which it would be.
 
-#include <memory>
 #include <string>
 #include <utility>
 
@@ -32,6 +31,11 @@ namespace {
 
 RollbackChooser ChooserOf(const Call& call) {
   return {call.state(), call.projects.history, call.projects.commits, call.id};
+}
+
+Purpose PurposeToRollBack(const Call& call) {
+  return PurposeOf(call, Purpose::Kind::kRollback,
+                   ChooserOf(call).project_id());
 }
 
 absl::StatusOr<RollbackChoice> ChooseRollback(const Call& call) {
@@ -107,17 +111,11 @@ http::Response UndoDeployment(const Call& call, const std::string& id) {
     response.headers.Set("Marathon-Deployment-Id", outcome->rollback_id);
     return response;
   }
-  const std::string project = ChooserOf(call).project_id();
-  const absl::StatusOr<Submitted> submitted = call.engine.RollBack(id);
-  if (submitted.ok()) {
-    call.operations.stored.TrackRollback(call.id, submitted->deployment_id);
-    call.projects.commits.OnRollback(project);
-  }
-  return Acknowledge(call, submitted);
+  return Acknowledge(call, call.engine.RollBack(id, PurposeToRollBack(call)));
 }
 
 // Deploys `wanted`, and removes the project's other services. A definition gets
-// its former configuration time back, so a migration does not run again. Only a
+// its former configuration back, so a migration does not run again. Only a
 // new configuration can take over a running upgrade, though.
 absl::StatusOr<Change> RestoreDefinitions(const Call& call,
                                           const EditContext& context,
@@ -138,17 +136,16 @@ absl::StatusOr<Change> RestoreDefinitions(const Call& call,
   absl::StatusOr<Change> change = std::move(admission).Finish();
   RETURN_IF_ERROR(change.status());
   RETURN_IF_ERROR(CheckRollbackKeepsData(call, *change));
-  change->restored_revisions = restoration.revisions;
-  for (auto& [id, entry] : change->specs) {
+  for (const auto& [id, revision] : restoration.revisions)
+    change->restored[id] = {revision};
+  for (const auto& [id, entry] : change->specs) {
     // Scaling may have made another configuration of the earlier one.
     if (!entry.Restarts() ||
         IsIndexed(*entry.after) != IsIndexed(*wanted.at(id)) ||
         !(RunsOnce(*entry.after) ||
           call.state().FindWorkload(id)->deployment_id.empty()))
       continue;
-    auto spec = std::make_shared<RunSpec>(*entry.after);
-    spec->last_config_change_at = wanted.at(id)->last_config_change_at;
-    entry.after = std::move(spec);
+    RestoreConfig(*wanted.at(id), *change);
   }
   return change;
 }
@@ -157,7 +154,8 @@ Intent IntentToRestore(const Call& call,
                        const absl::StatusOr<Restoration>& restoration) {
   Intent intent = IntentOf(call);
   intent.verify = call.query.Flag("verify", true);
-  intent.is_rollback = true;
+  intent.purpose = PurposeToRollBack(call);
+  if (restoration.ok()) intent.purpose.target = restoration->version;
   intent.changes_version =
       restoration.ok() && restoration->version.number > 0 &&
       restoration->version.number != call.projects.history.Get(call.id).current;
@@ -180,20 +178,10 @@ RequestEdit EditToRestore(const Call& call,
 
 http::Response RestoreEarlierVersion(const Call& call,
                                      const std::string& name) {
-  const RollbackChooser chooser = ChooserOf(call);
-  const std::string& project = chooser.project_id();
   const absl::StatusOr<Restoration> restoration =
-      chooser.Find(name, !call.query.Flag("keepInstances", true));
-  return Deploy(
-      call, EditToRestore(call, restoration),
-      [&](const Submitted& submitted) {
-        if (!project.empty())
-          call.projects.history.OnRollback(project, restoration->version);
-        call.operations.stored.TrackRollback(call.id, submitted.deployment_id);
-        call.projects.commits.OnRollback(project);
-        return DeploymentResult(submitted);
-      },
-      IntentToRestore(call, restoration));
+      ChooserOf(call).Find(name, !call.query.Flag("keepInstances", true));
+  return Deploy(call, EditToRestore(call, restoration), DeploymentResult,
+                IntentToRestore(call, restoration));
 }
 
 // If the build has just ended, the answer names the deployment to undo instead.

@@ -209,7 +209,7 @@ void WriteSource(const Call& call, const std::string& id,
   out.Put("needsSubmodules", true);  // For the followers of release 3.5.
   if (const RunSpecPtr app =
           call.catalog().FindSpec(id + wire::kFollowerSuffix)) {
-    out.Put("followerVersion", app->last_config_change_at);
+    out.Put("followerVersion", app->config);
     out.PutIfSet(
         "waitReason",
         app->instances == 0
