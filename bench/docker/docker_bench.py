@@ -20,7 +20,7 @@ import uuid
 from collections.abc import Callable
 from typing import Any
 
-from bench.docker import growth, systems, timeline, wakeups
+from bench.docker import growth, runtimes, systems, timeline, wakeups
 from bench.figures import Rows, by_turns, markdown
 from prod.e2e.formats import released
 from prod.e2e.harness import hosts
@@ -36,6 +36,24 @@ SITE = "shop.test"
 PATIENCE_SECONDS = 180
 NGINX = b"""daemon off; user root; events { worker_connections 1000; }
 http { access_log off; server { listen 80; return 200 ok; } }"""
+
+
+def _worker(script: str, **keys: Any) -> dict[str, Any]:
+    return {"image": founded.BUSYBOX, "command": ["sh", "-c", script],
+            "stop_signal": "SIGKILL", "restart": "always", **keys}
+
+
+def check_cpu(system: systems.System, seconds: float) -> float:
+    """The host's CPU use with REPLICAS health checks, in % of one core."""
+    system.write(_worker(
+        "exec sleep 1d", deploy={"replicas": REPLICAS},
+        healthcheck={"test": "true", "interval": "5s"}))
+    system.time(system.commands.deploy)
+    time.sleep(5)
+    system.take_overhead()
+    used = system.cpu_seconds(seconds) - system.take_overhead()
+    system.time(system.commands.remove)
+    return 100 * used / seconds
 
 
 class Bench:
@@ -111,7 +129,7 @@ class Bench:
         return timing.ended - timing.began - system.take_overhead()
 
     def prepare(self, system: systems.System) -> None:
-        for service in self._web(), self._worker("exec sleep 1d"):
+        for service in self._web(), _worker("exec sleep 1d"):
             system.write(service)
             system.time(f"{system.commands.deploy}; {system.commands.remove}")
 
@@ -182,10 +200,6 @@ class Bench:
         system.time(system.commands.remove)
         return {"requests through an HTTPS route, 1/s": rate}
 
-    def _worker(self, script: str, **keys: Any) -> dict[str, Any]:
-        return {"image": founded.BUSYBOX, "command": ["sh", "-c", script],
-                "stop_signal": "SIGKILL", "restart": "always", **keys}
-
     def scale(self, system: systems.System) -> Figures:
         """A replica counts when it has connected to this process."""
         def await_replicas(count: int) -> float:
@@ -193,7 +207,7 @@ class Bench:
                 server.accept()[0].close()
             return time.time()
 
-        system.write(self._worker(
+        system.write(_worker(
             f"nc {hosts.OPERATOR_IP} {ROLL_CALL_PORT}; exec sleep 1d"))
         address = hosts.OPERATOR_IP, ROLL_CALL_PORT
         with socket.create_server(address) as server:
@@ -208,17 +222,8 @@ class Bench:
         return {f"scale from 1 to {REPLICAS}, until all run, s": seconds}
 
     def checks(self, system: systems.System) -> Figures:
-        system.write(self._worker(
-            "exec sleep 1d", deploy={"replicas": REPLICAS},
-            healthcheck={"test": "true", "interval": "5s"}))
-        system.time(system.commands.deploy)
-        time.sleep(5)
-        system.take_overhead()
-        seconds = self._flags.seconds
-        used = system.cpu_seconds(seconds) - system.take_overhead()
-        system.time(system.commands.remove)
         return {f"CPU with {REPLICAS} health checks every 5 s, %":
-                100 * used / seconds}
+                check_cpu(system, self._flags.seconds)}
 
 
 # The first needs hosts that have never run a container, and the last leaves a
@@ -246,6 +251,9 @@ def parse() -> argparse.Namespace:
                              "after so many deployments and job runs")
     parser.add_argument("--wakeups", action="store_true",
                         help="instead measures each program of an empty host")
+    parser.add_argument("--runtimes", action="store_true",
+                        help="instead measures health checks that start "
+                             "through mesos-init, runc, crun and Docker")
     parser.add_argument("--trace", type=pathlib.Path, metavar="/PATH",
                         help="instead writes a trace for Perfetto of a first "
                              "deployment, a killed container, an upgrade and "
@@ -290,6 +298,10 @@ def main() -> None:
     flags = parse()
     if flags.wakeups:
         wakeups.measure(flags.seconds)
+        return
+    if flags.runtimes:
+        runtimes.measure(flags.rounds,
+                         lambda system: check_cpu(system, flags.seconds))
         return
     if flags.trace:
         timeline.measure(flags.trace)

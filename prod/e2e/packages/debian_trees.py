@@ -41,6 +41,7 @@ TREES = {
     "wireguard": (DEBIAN_12, _HOST, "wireguard-go, wireguard-tools"),
     "without images": (DEBIAN_12, f"{_BASE}, {_TRANSFERS}, busybox"),
     "docker": (DEBIAN_13, _DOCKER),
+    "crun": (DEBIAN_13, _DOCKER, "crun"),
     "builders": (DEBIAN_13, _DOCKER,
                  "buildah, docker-buildx, docker-registry, git, netavark"),
     "ufw": (DEBIAN_13, _DOCKER, "ufw"),
