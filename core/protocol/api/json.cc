@@ -16,6 +16,8 @@
 #include "absl/strings/str_join.h"
 #include "core/base/json/reader.h"
 #include "core/base/json/writer.h"
+#include "core/protocol/answers/options.pb.h"
+#include "core/protocol/answers/presence.h"
 #include "io/status_macros.h"
 
 namespace quorate::api {
@@ -372,9 +374,9 @@ class Decoder : public json::Handler {
 
 // Writes one value of `field`: the one, or that at `index` if it is repeated.
 // This and WriteMessage call each other once per level of the message.
-void WriteValue(const Message& message, const FieldDescriptor* field, int index,
+void WriteValue(const Message& message, const Reflection& get,
+                const FieldDescriptor* field, int index,
                 json::JsonWriter& writer) {
-  const Reflection& get = *message.GetReflection();
   const bool repeated = field->is_repeated();
   switch (field->cpp_type()) {
     case FieldDescriptor::CPPTYPE_BOOL:
@@ -451,16 +453,72 @@ void WriteMap(const Message& message, const FieldDescriptor* field,
     const auto& [name, entry] = entries[i];
     if (i + 1 < entries.size() && entries[i + 1].first == name) continue;
     writer.Key(name);
-    WriteValue(*entry, value, 0, writer);
+    WriteValue(*entry, *entry->GetReflection(), value, 0, writer);
   }
   writer.EndObject();
 }
 
-void WriteArray(const Message& message, const FieldDescriptor* field, int size,
+void WriteArray(const Message& message, const Reflection& get,
+                const FieldDescriptor* field, int size,
                 json::JsonWriter& writer) {
   writer.StartArray();
-  for (int i = 0; i < size; ++i) WriteValue(message, field, i, writer);
+  for (int i = 0; i < size; ++i) WriteValue(message, get, field, i, writer);
   writer.EndArray();
+}
+
+void WriteAnswerValue(const Message& answer, const Reflection& get,
+                      const FieldDescriptor* field, int index,
+                      json::JsonWriter& writer) {
+  if (field->cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE) {
+    WriteAnswer(field->is_repeated()
+                    ? get.GetRepeatedMessage(answer, field, index)
+                    : get.GetMessage(answer, field),
+                writer);
+  } else if (field->is_repeated() &&
+             field->options().GetExtension(answers::raw_json)) {
+    writer.Raw(get.GetRepeatedString(answer, field, index));
+  } else {
+    WriteValue(answer, get, field, index, writer);
+  }
+}
+
+void WriteAnswerList(const Message& answer, const Reflection& get,
+                     const FieldDescriptor* field, json::JsonWriter& writer) {
+  const int size = get.FieldSize(answer, field);
+  if (!answers::HasEntries(*field)) {
+    writer.StartArray();
+    for (int i = 0; i < size; ++i)
+      WriteAnswerValue(answer, get, field, i, writer);
+    writer.EndArray();
+    return;
+  }
+  const Descriptor& type = *field->message_type();
+  std::string scratch;
+  writer.StartObject();
+  for (int i = 0; i < size; ++i) {
+    const Message& entry = get.GetRepeatedMessage(answer, field, i);
+    const Reflection& of_entry = *entry.GetReflection();
+    writer.Key(of_entry.GetStringReference(entry, type.field(0), &scratch));
+    WriteAnswerValue(entry, of_entry, type.field(1), 0, writer);
+  }
+  writer.EndObject();
+}
+
+void WriteAnswerMembers(const Message& answer, json::JsonWriter& writer) {
+  const Descriptor& descriptor = *answer.GetDescriptor();
+  const Reflection& get = *answer.GetReflection();
+  for (int i = 0; i < descriptor.field_count(); ++i) {
+    const FieldDescriptor* field = descriptor.field(i);
+    if (!answers::IsWritten(answer, get, *field)) continue;
+    if (field->is_repeated()) {
+      WriteAnswerList(answer, get, field, writer.Key(field->json_name()));
+    } else if (field->message_type() != nullptr &&
+               field->options().GetExtension(answers::flatten)) {
+      WriteAnswerMembers(get.GetMessage(answer, field), writer);
+    } else {
+      WriteAnswerValue(answer, get, field, 0, writer.Key(field->json_name()));
+    }
+  }
 }
 
 }  // namespace
@@ -488,12 +546,12 @@ void WriteMessage(const Message& message, json::JsonWriter& writer) {
       if (field->is_map()) {
         WriteMap(message, field, writer);
       } else {
-        WriteArray(message, field, size, writer);
+        WriteArray(message, get, field, size, writer);
       }
     } else if (get.HasField(message, field) ||
                (field->has_default_value() && !field->options().deprecated())) {
       writer.Key(field->name());
-      WriteValue(message, field, 0, writer);
+      WriteValue(message, get, field, 0, writer);
     }
   }
   writer.EndObject();
@@ -503,6 +561,18 @@ std::string MessageToJson(const Message& message) {
   std::string text;
   json::JsonWriter writer(&text);
   WriteMessage(message, writer);
+  return text;
+}
+
+void WriteAnswer(const Message& answer, json::JsonWriter& writer) {
+  WriteAnswerMembers(answer, writer.StartObject());
+  writer.EndObject();
+}
+
+std::string AnswerToJson(const Message& answer) {
+  std::string text;
+  json::JsonWriter writer(&text);
+  WriteAnswer(answer, writer);
   return text;
 }
 

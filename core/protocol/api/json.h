@@ -49,6 +49,12 @@ std::string MessageToJson(const google::protobuf::Message& message);
 void WriteMessage(const google::protobuf::Message& message,
                   json::JsonWriter& writer);
 
+// The same for a message of core/protocol/answers, whose keys and presence
+// follow core/protocol/answers/options.proto. core/protocol/client reads these.
+std::string AnswerToJson(const google::protobuf::Message& answer);
+void WriteAnswer(const google::protobuf::Message& answer,
+                 json::JsonWriter& writer);
+
 }  // namespace quorate::api
 
 #endif  // QUORATE_CORE_PROTOCOL_API_JSON_H_

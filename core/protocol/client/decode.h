@@ -1,12 +1,15 @@
 // Decodes the JSON answers of masters, agents, Marathon and Chronos.
 //
-//   absl::StatusOr<Answer<AppList>> list = Decode<AppList>(std::move(body));
+//   absl::StatusOr<Answer<JobList>> list = Decode<JobList>(std::move(body));
 //   if (!list.ok()) return list.status();
-//   for (const AppSummary& app : list->apps) ...
+//   for (const Job& job : list->jobs) ...
 //
 // A struct names its keys in its method Read. A key is required if a tool would
 // draw a wrong conclusion without it, and every supported release sends it. A
 // value of the wrong type is an error; an unknown key is not.
+//
+// The messages of core/protocol/answers are decoded in the same way, by their
+// options.
 
 #ifndef QUORATE_CORE_PROTOCOL_CLIENT_DECODE_H_
 #define QUORATE_CORE_PROTOCOL_CLIENT_DECODE_H_
@@ -15,6 +18,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -22,7 +26,15 @@
 #include "absl/strings/string_view.h"
 #include "core/base/json/value.h"
 
+namespace google::protobuf {
+class FieldDescriptor;
+class Message;
+}  // namespace google::protobuf
+
 namespace quorate::client {
+
+template <typename T>
+concept IsMessage = requires { T::descriptor(); };
 
 // A value within an answer. Reading goes on after an error, and the first one
 // is kept.
@@ -82,11 +94,22 @@ class Field {
       return out.Read(*this);
     Fail("is not an object");
   }
+  template <IsMessage T>
+  void Read(T& out) const {
+    ReadMessage(out);
+  }
 
  private:
   Field(const Field& parent, const json::Value& value, absl::string_view key)
       : value_(value), error_(parent.error_), parent_(&parent), key_(key) {}
 
+  using Message = google::protobuf::Message;
+  using FieldDescriptor = google::protobuf::FieldDescriptor;
+
+  void ReadMessage(Message& out) const;
+  void ReadList(Message& out, const FieldDescriptor* field) const;
+  // Sets that field of `out`, or appends to it if it is repeated.
+  void ReadValue(Message& out, const FieldDescriptor* field) const;
   const json::Value& Find(absl::string_view path) const;
   std::string Path() const;
   void Fail(absl::string_view problem) const;
@@ -115,22 +138,50 @@ struct Answer : T {
   json::Value source;
 };
 
+// What Decode returns. A message that needs its JSON has the field `json`.
+template <typename T>
+using Decoded = std::conditional_t<IsMessage<T>, T, Answer<T>>;
+
+template <typename T>
+const json::Value& SourceOf(const Answer<T>& answer) {
+  return answer.source;
+}
+
+// Null unless `message` was decoded.
+template <IsMessage T>
+json::Value SourceOf(const T& message) {
+  return json::Parse(message.json()).value_or(json::Value());
+}
+
+absl::string_view SubjectOfMessage(const google::protobuf::Message& message);
+
+// Names an answer in its errors.
+template <typename T>
+absl::string_view SubjectOf() {
+  if constexpr (IsMessage<T>) {
+    return SubjectOfMessage(T::default_instance());
+  } else {
+    return T::kSubject;
+  }
+}
+
 // Passes on the error of a request that has failed.
 template <typename T>
-absl::StatusOr<Answer<T>> Decode(absl::StatusOr<json::Value> value) {
+absl::StatusOr<Decoded<T>> Decode(absl::StatusOr<json::Value> value) {
   if (!value.ok()) return value.status();
-  Answer<T> answer;
+  Decoded<T> answer;
   const std::string problem = ReadInto<T>(*value, answer);
-  if (!problem.empty()) return NotUnderstood(T::kSubject, problem);
-  answer.source = *std::move(value);
+  if (!problem.empty()) return NotUnderstood(SubjectOf<T>(), problem);
+  if constexpr (!IsMessage<T>) answer.source = *std::move(value);
   return answer;
 }
 
 template <typename T>
-absl::StatusOr<Answer<T>> DecodeText(const absl::StatusOr<std::string>& body) {
+absl::StatusOr<Decoded<T>> DecodeText(const absl::StatusOr<std::string>& body) {
   if (!body.ok()) return body.status();
   absl::StatusOr<json::Value> value = json::Parse(*body);
-  if (!value.ok()) return NotUnderstood(T::kSubject, value.status().message());
+  if (!value.ok())
+    return NotUnderstood(SubjectOf<T>(), value.status().message());
   return Decode<T>(std::move(value));
 }
 
