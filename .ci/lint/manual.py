@@ -14,7 +14,7 @@ from collections.abc import Iterator
 _MAX_WORDS = 56_000
 # The generated pages.
 _UNCOUNTED = ("docs/reference/flags.md", "docs/reference/metrics.md",
-              "docs/reference/routes.md")
+              "docs/reference/marathon-answers.md", "docs/reference/routes.md")
 _INIT_PAGE = "docs/mesos/configuration.md"
 _INIT_SOURCE = "core/hosts/settings.cc"
 _LINK_TARGET = re.compile(r"\]\([^)\s]+\)")

@@ -2,18 +2,12 @@ import * as format from "../lib/format";
 import { send } from "../lib/http";
 import { useLive } from "../lib/live";
 import { useAdministers } from "../lib/rights";
+import { Certificate, CertificateList } from "../marathon/answers";
 import { ask, Button } from "../ui/actions";
 import { text, time } from "../ui/columns";
 import { Input } from "../ui/fields";
 import { Empty, Notice, Page, Status } from "../ui/parts";
 import { Column, LocalTable } from "../ui/table";
-
-interface Certificate {
-  name: string;
-  apps: string[];
-  problem?: string;
-  validUntil?: string;
-}
 
 const SETTINGS = "v2/quorate/acme";
 const LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory";
@@ -81,10 +75,10 @@ const COLUMNS: Column<Certificate>[] = [
 ];
 
 export function CertificatesPage() {
-  const { data, error } = useLive<{ server?: string; certificates: Certificate[] }>(
-    "v2/quorate/certificates",
-    { every: 5000, gap: 1000 },
-  );
+  const { data, error } = useLive<CertificateList>("v2/quorate/certificates", {
+    every: 5000,
+    gap: 1000,
+  });
   const toggle = data?.server ? (
     <Button kind="danger" onClick={askToTurnOff}>
       Turn off

@@ -5,55 +5,14 @@ import { useLive } from "../lib/live";
 import { HOME } from "../lib/programs";
 import { href } from "../lib/route";
 import { Problem } from "../ui/editor";
+import { AppSummary } from "./answers";
 
-export type Kind = "app" | "pod";
+export type Kind = NonNullable<AppSummary["kind"]>;
 
-export interface Failure {
-  taskId: string;
-  slaveId: string;
-  host: string;
-  state: string;
-  message: string;
-  timestamp: string;
-  version: string;
-}
-
-export interface Counts
-  extends Record<"instances" | "staged" | "running" | "healthy" | "unhealthy", number> {
-  /** Those that count as healthy only because their image has no check. */
-  unchecked?: number;
-}
-
-/** The first new instances of an upgrade, which waits for their promotion. */
-export interface Canary {
-  state: "starting" | "held" | "promoted";
-  instances: number;
-  available: number;
-}
-
-/** An app or pod. One that is being removed has no `kind`. */
-export interface Summary extends Counts {
-  id: string;
-  status: string;
-  kind?: Kind;
-  version?: string;
-  cpus?: number;
-  mem?: number;
-  outdated: number;
-  deploymentId?: string;
-  canary?: Canary;
-  /** Whether a Compose service works. */
-  verdict?: { state: "starting" | "serving" | "failed" | "unknown"; cause?: string };
-  /** The name in Chronos of a service that has a schedule. */
-  job?: string;
-  reason?: string;
-  /** What is not served as the definition asks, in whole sentences. */
-  warnings?: string[];
-  lastTaskFailure?: Failure;
-  failureHostSilent?: boolean;
-  /** The tasks whose hosts are silent. */
-  suspectedTaskIds?: string[];
-}
+export type Counts = Pick<
+  AppSummary,
+  "instances" | "staged" | "running" | "healthy" | "unhealthy" | "unchecked"
+>;
 
 export interface Info {
   name: string;

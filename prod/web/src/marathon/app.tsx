@@ -14,7 +14,8 @@ import { ProjectFiles, ProjectVersions } from "../projects/versions";
 import { Button, perform } from "../ui/actions";
 import { Events } from "../ui/events";
 import { Card, Json, Notice, Page, Status, Tabs, Time, toneOf, When } from "../ui/parts";
-import { crumbsOfApp, Definition, isService, Kind, links, parentOf, Summary, urls } from "./api";
+import { AppList, AppSummary } from "./answers";
+import { crumbsOfApp, Definition, isService, Kind, links, parentOf, urls } from "./api";
 import { askToEnd } from "./deployments";
 import {
   askToDestroy,
@@ -35,7 +36,7 @@ import { Volumes } from "./volumes";
 import { VolumeUsage } from "./volumes_page";
 
 export function useSummary(id: string) {
-  const { data, error } = useLive<{ apps: Summary[] }>(urls.summaries(id), { every: 3000 });
+  const { data, error } = useLive<AppList>(urls.summaries(id), { every: 3000 });
   return {
     data: data?.apps.find((app) => app.id === id),
     error,
@@ -43,7 +44,7 @@ export function useSummary(id: string) {
   };
 }
 
-function Actions({ app, kind, service }: { app: Summary; kind: Kind; service: boolean }) {
+function Actions({ app, kind, service }: { app: AppSummary; kind: Kind; service: boolean }) {
   const { id, instances, deploymentId, job } = app;
   const isHeld = app.canary?.state === "held";
   const stop = service ? "Stop" : "Suspend";
@@ -87,12 +88,12 @@ function Actions({ app, kind, service }: { app: Summary; kind: Kind; service: bo
   );
 }
 
-function stateOfService({ status, verdict }: Summary) {
+function stateOfService({ status, verdict }: AppSummary) {
   if (status === "Running" && verdict?.state === "failed") return "Failed";
   return status === "Suspended" ? "Stopped" : status;
 }
 
-function Progress({ app }: { app: Summary }) {
+function Progress({ app }: { app: AppSummary }) {
   if (!app.reason) return null;
   const isHeld = app.status === "Delayed" || app.status === "Failed";
   const retry = () => perform(send("DELETE", urls.delay(app.id)), "Launching again now");
@@ -110,7 +111,7 @@ function Progress({ app }: { app: Summary }) {
   );
 }
 
-function Warnings({ app: { warnings } }: { app: Summary }) {
+function Warnings({ app: { warnings } }: { app: AppSummary }) {
   if (!warnings) return null;
   return (
     <Notice tone="warn" title="The definition is not served as written">
@@ -121,7 +122,7 @@ function Warnings({ app: { warnings } }: { app: Summary }) {
   );
 }
 
-function LastFailure({ app }: { app: Summary }) {
+function LastFailure({ app }: { app: AppSummary }) {
   const { id, lastTaskFailure: failure } = app;
   if (!failure) return null;
   return (
@@ -142,7 +143,7 @@ function LastFailure({ app }: { app: Summary }) {
 }
 
 interface ViewProps {
-  app: Summary;
+  app: AppSummary;
   definition: Loaded<Definition>;
 }
 

@@ -5,7 +5,8 @@ import { Button } from "../ui/actions";
 import { Icon } from "../ui/icons";
 import { Empty, Page, Status } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
-import { Counts, crumbsOf, links, Summary, urls } from "./api";
+import { AppList, AppSummary } from "./answers";
+import { Counts, crumbsOf, links, urls } from "./api";
 import { askToDestroyGroup, askToScaleGroup } from "./dialogs";
 import { HealthBar } from "./health";
 
@@ -36,7 +37,7 @@ const URGENCY = [
   "Suspended",
 ];
 
-function rowsOf(apps: Summary[], group: string, flat: boolean): Row[] {
+function rowsOf(apps: AppSummary[], group: string, flat: boolean): Row[] {
   const prefix = group.replace(/\/?$/, "/");
   const rows = new Map<string, Row>();
   for (const app of apps) {
@@ -131,7 +132,7 @@ const COLUMNS: Column<Row>[] = [
 export function AppsPage() {
   const group = useParam("group", "/")[0].replace(/^\/?/, "/");
   const [search] = useParam("q");
-  const { data, error } = useLive<{ apps: Summary[] }>(urls.summaries(group), { every: 5000 });
+  const { data, error } = useLive<AppList>(urls.summaries(group), { every: 5000 });
   const isRoot = group === "/";
   const create = href(["new"], { group: isRoot ? "" : group });
   const actions = (

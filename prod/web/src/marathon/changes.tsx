@@ -8,6 +8,7 @@ import { session } from "../lib/session";
 import { Store, useStore } from "../lib/store";
 import { Button, toast } from "../ui/actions";
 import { Notice } from "../ui/parts";
+import { DeploymentProgress } from "./answers";
 import { isLocked, problemsOf } from "./api";
 
 export interface Change {
@@ -27,12 +28,6 @@ interface Started extends Omit<Change, "method" | "url"> {
 interface Preview {
   consequences?: { id: string; message: string }[];
   warnings?: { id: string; warnings: string[] }[];
-}
-
-interface Outcome {
-  state: "running" | "succeeded" | "failed" | "cancelled";
-  reason?: string;
-  rollbackId?: string;
 }
 
 // The list outlasts a reload. The definitions do not, since they may hold passwords.
@@ -111,10 +106,12 @@ function dismiss(deployment: string): void {
 }
 
 function useOutcome(deployment: string | undefined) {
-  return useLive<Outcome>(deployment && `v2/quorate/deployments/${deployment}`, { gap: 500 });
+  return useLive<DeploymentProgress>(deployment && `v2/quorate/deployments/${deployment}`, {
+    gap: 500,
+  });
 }
 
-function rollbackText(rollback: Outcome | undefined): string {
+function rollbackText(rollback: DeploymentProgress | undefined): string {
   if (!rollback || rollback.state === "running") return "The change is being rolled back.";
   if (rollback.state === "succeeded") return "The change was rolled back.";
   return `The rollback did not finish. ${rollback.reason ?? ""}`;

@@ -5,17 +5,11 @@ import { useMayChange } from "../lib/rights";
 import { href } from "../lib/route";
 import { ask, Button } from "../ui/actions";
 import { Card, Empty, Meter, Page, Status, Time, When } from "../ui/parts";
-import { Deployment, links, Summary, urls } from "./api";
+import { DeploymentProgress } from "./answers";
+import { Deployment, links, urls } from "./api";
 import { deploy } from "./changes";
 import { askToPromote } from "./dialogs";
 import { HealthBar } from "./health";
-
-interface Progress {
-  currentStep?: number;
-  totalSteps?: number;
-  rollbackOf?: string;
-  actions?: (Summary & { action: string })[];
-}
 
 /** Each deployment that is shown makes a request of its own. */
 const MAX_SHOWN = 20;
@@ -48,7 +42,9 @@ export function askToEnd(id: string, subject: string, rollBack: boolean): void {
 
 function DeploymentCard({ deployment }: { deployment: Deployment }) {
   const { id } = deployment;
-  const progress = useLive<Progress>(`v2/quorate/deployments/${id}`, { every: 3000 }).data;
+  const progress = useLive<DeploymentProgress>(`v2/quorate/deployments/${id}`, {
+    every: 3000,
+  }).data;
   const { currentStep = 0, totalSteps = 0, actions = [] } = progress ?? {};
   const [first = "", ...others] = [...deployment.affectedApps, ...deployment.affectedPods];
   const mayChange = useMayChange("app", first);

@@ -8,18 +8,16 @@ import { useAdministers, useMayChange } from "../lib/rights";
 import { href } from "../lib/route";
 import { Button } from "../ui/actions";
 import { Card, Empty, Facts, Notice, Page, Pending, Status, Time } from "../ui/parts";
+import { Backups, Transfer, TransferList, Volume, VolumeList } from "./answers";
 import { links } from "./api";
 import * as dialogs from "./volume_dialogs";
 import {
-  Backups,
   isCurrent,
   LIVE,
   progressOf,
   scheduleOf,
   stateOf,
-  Transfer,
   usageOf,
-  Volume,
   VolumeStatus,
 } from "./volumes_page";
 
@@ -195,14 +193,11 @@ function Actions({ volume, backups }: { volume: Volume; backups?: Backups }) {
 
 export function VolumePage({ name }: { name: string }) {
   const path = encodeURI(name);
-  const { data, error } = useLive<{ volumes: Volume[] }>(
+  const { data, error } = useLive<VolumeList>(
     `v2/quorate/volumes${path}?usage=true&deleted=true`,
     LIVE,
   );
-  const work = useLive<{ transfers: Transfer[]; backups: Backups[] }>(
-    `v2/quorate/transfers${path}`,
-    LIVE,
-  );
+  const work = useLive<TransferList>(`v2/quorate/transfers${path}`, LIVE);
   const mayChange = useMayChange("app", name);
   const problems = useProblemsOf([name]).filter(({ subject }) => subject === `volume:${name}`);
   const copies = data?.volumes.filter((one) => one.kind === "named" && one.name === name);

@@ -9,7 +9,7 @@ import { AgentRow } from "../master/api";
 import { ask } from "../ui/actions";
 import { Checkbox, Input, Select } from "../ui/fields";
 import { RemotePage } from "../ui/table";
-import type { Backups, Volume } from "./volumes_page";
+import { Backups, Volume, VolumeList } from "./answers";
 
 type Inputs = (name: string) => string;
 
@@ -161,7 +161,7 @@ export function askToMove({ name, host, agentId }: Volume): void {
 
 /** A silent host may still write to the volume, so only the user can give it up. */
 function HostIsOff({ name }: { name: string }) {
-  const { data } = useLive<{ volumes: Volume[] }>(urlOf("volumes", name));
+  const { data } = useLive<VolumeList>(urlOf("volumes", name));
   const lost = data?.volumes.find((each) => each.name === name && each.state === "unreachable");
   if (!lost) return null;
   return <Checkbox name="off" label={`${hostName(lost.host)} is switched off, and stays off`} />;
@@ -220,7 +220,7 @@ export function askToDelete(name: string): void {
     forcible: ({ body }) => (body as { loss?: string } | undefined)?.loss,
     run: async (_, confirmed) => {
       const trial = await open(copiesUrl(name, { keep: true, dryRun: true }), { method: "DELETE" });
-      const { volumes } = (await trial.json()) as { volumes: (Volume & { restorable: boolean })[] };
+      const { volumes } = (await trial.json()) as VolumeList;
       const lost = volumes
         .filter(({ restorable }) => !restorable)
         .map(({ host }) => hostName(host));

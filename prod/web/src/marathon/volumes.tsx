@@ -4,17 +4,8 @@ import { ask, Button } from "../ui/actions";
 import { HostName } from "../ui/columns";
 import { Status } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
+import { Reservation, ReservationList } from "./answers";
 import { urls } from "./api";
-
-interface Reservation {
-  appId: string;
-  taskId: string;
-  host: string;
-  inUse: boolean;
-  goal: string;
-  /** Absent while the volumes are being released. */
-  localVolumes?: { containerPath: string }[];
-}
 
 function askToWipe({ appId, taskId, host }: Reservation): void {
   ask({
@@ -66,7 +57,7 @@ const COLUMNS: Column<Reservation>[] = [
 
 /** The persistent volumes of an app, if it has any. */
 export function Volumes({ id }: { id: string }) {
-  const { data } = useLive<{ reservations: Reservation[] }>("v2/quorate/reservations", {
+  const { data } = useLive<ReservationList>("v2/quorate/reservations", {
     gap: 1000,
     every: 10_000,
   });

@@ -4,61 +4,8 @@ import { useLive } from "../lib/live";
 import { host, text, time } from "../ui/columns";
 import { Empty, Notice, Page, Status, Time, Tone } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
+import { Backups, Transfer, TransferList, Volume, VolumeList } from "./answers";
 import { links } from "./api";
-
-export interface Volume {
-  kind: "named" | "persistent";
-  name: string;
-  appId?: string;
-  apps?: string[];
-  instanceId?: string;
-  /** Tells apart the copies of a named volume. */
-  copyId?: string;
-  /** Set if the volume belongs to one of several replicas. */
-  replica?: string;
-  agentId: string;
-  hostSilent?: boolean;
-  host: string;
-  state: string;
-  reason?: string;
-  /** In MiB. A named volume has none. */
-  size?: number;
-  usedBytes?: number;
-  createdAt: string;
-  expiresAt?: string;
-  laterWrites?: boolean;
-}
-
-export interface Transfer {
-  kind: string;
-  volume: string;
-  from: string;
-  to: string;
-  state: string;
-  step: string;
-  bytesDone: number;
-  bytesTotal: number;
-  error: string;
-  warnings?: string[];
-  newVolumes?: string[];
-  undoneBy?: string;
-  startedAt: string;
-  finishedAt?: string;
-}
-
-export interface Backups {
-  volume: string;
-  /** It is empty for a named volume. */
-  instanceId: string;
-  keep: number;
-  stopsUsers: boolean;
-  repository: string;
-  everySeconds: number;
-  overdue: boolean;
-  lastSuccess?: string;
-  lastError: string;
-  ids: string[];
-}
 
 const TONES: Partial<Record<string, Tone>> = {
   "in-use": "good",
@@ -158,8 +105,7 @@ const MAX_NOTICES = 3;
 
 /** The volumes of an app or a group. */
 export function useVolumes(id: string): Volume[] | undefined {
-  return useLive<{ volumes: Volume[] }>(`v2/quorate/volumes${encodeURI(id)}?usage=true`, LIVE).data
-    ?.volumes;
+  return useLive<VolumeList>(`v2/quorate/volumes${encodeURI(id)}?usage=true`, LIVE).data?.volumes;
 }
 
 /** The volumes of an app and their usage, if it has any. */
@@ -215,11 +161,8 @@ function ClusterBackup() {
 }
 
 export function VolumesPage() {
-  const { data, error } = useLive<{ volumes: Volume[] }>(
-    "v2/quorate/volumes?usage=true&deleted=true",
-    LIVE,
-  );
-  const work = useLive<{ transfers: Transfer[]; backups: Backups[] }>("v2/quorate/transfers", LIVE);
+  const { data, error } = useLive<VolumeList>("v2/quorate/volumes?usage=true&deleted=true", LIVE);
+  const work = useLive<TransferList>("v2/quorate/transfers", LIVE);
   const failed = data?.volumes.filter((one) => one.state === "failed").slice(0, MAX_NOTICES);
   const kept = data?.volumes.filter((one) => !isCurrent(one)) ?? [];
   return (

@@ -3,7 +3,8 @@ import * as format from "../lib/format";
 import { hostName } from "../lib/hosts";
 import { get, open, send, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
-import { appsOf, isCurrent, Volume } from "../marathon/volumes_page";
+import { Operation, VolumeList } from "../marathon/answers";
+import { appsOf, isCurrent } from "../marathon/volumes_page";
 import { ask, Button, perform } from "../ui/actions";
 import { Checkbox, Input } from "../ui/fields";
 import { Notice, Time } from "../ui/parts";
@@ -18,21 +19,6 @@ export interface Drain {
   start_time?: number;
   operations: number;
   task_count: number;
-}
-
-/** A drain or the removal of a host, which the masters store and run. */
-export interface Operation {
-  id: string;
-  kind: string;
-  subject: string;
-  state: string;
-  step: string;
-  waiting: string[];
-  notes: string[];
-  left_down?: string[];
-  error: string;
-  started: string;
-  cancellable: boolean;
 }
 
 export interface DrainReport {
@@ -66,7 +52,7 @@ async function startDrain(request: object): Promise<void> {
 
 /** A service cannot run on another host than its volume, so a drain stops it. */
 function VolumeWarning({ agent, hostname }: { agent: string; hostname: string }) {
-  const { data, error } = useLive<{ volumes: Volume[] }>("v2/quorate/volumes");
+  const { data, error } = useLive<VolumeList>("v2/quorate/volumes");
   const [moves, setMoves] = useState(false);
   const stopped = new Set(
     data?.volumes

@@ -2,33 +2,9 @@
 
 import { Params, withQuery } from "../lib/http";
 import { Loaded, useLive } from "../lib/live";
-import { Summary, urls } from "../marathon/api";
+import { ProjectSummary, ProjectSummaryList, ServiceSummary } from "../marathon/answers";
+import { urls } from "../marathon/api";
 import { Tone, toneOf } from "../ui/parts";
-
-export interface Service extends Summary {
-  /** The instances that run, are healthy and are on a host that answers. */
-  available: number;
-  image?: string;
-  dependencies?: string[];
-  routes?: { hosts?: string; paths?: string; https: boolean; port?: number }[];
-}
-
-/** A Compose project, another group of apps, or an app outside all groups. */
-export interface Project {
-  id: string;
-  kind: "project" | "group" | "app";
-  status: string;
-  instances: number;
-  available: number;
-  version?: number;
-  commit?: string;
-  /** The first line of the commit's message. */
-  subject?: string;
-  changed: string;
-  serviceCount: number;
-  /** A large project has only some, beginning with those that lack instances. */
-  services: Service[];
-}
 
 export interface Route {
   label: string;
@@ -38,7 +14,7 @@ export interface Route {
 }
 
 /** The app that deploys a project from its source is not one of its services. */
-function withoutFollower(project: Project): Project {
+function withoutFollower(project: ProjectSummary): ProjectSummary {
   const follower = project.services.find(({ id }) => id === `${project.id}/source.follower`);
   if (!follower) return project;
   return {
@@ -51,12 +27,9 @@ function withoutFollower(project: Project): Project {
   };
 }
 
-export function useProjects(
-  id: string,
-  params?: Params,
-): Loaded<{ total: number; rows: Project[] }> {
+export function useProjects(id: string, params?: Params): Loaded<ProjectSummaryList> {
   const target = withQuery(urls.project(id), { view: "summary", ...params });
-  const loaded = useLive<{ total: number; rows: Project[] }>(target, {
+  const loaded = useLive<ProjectSummaryList>(target, {
     every: 3000,
     gap: 500,
     keep: true,
@@ -72,7 +45,7 @@ export const baseName = (id: string) => id.slice(id.lastIndexOf("/") + 1).replac
 export const imageName = (image: string) =>
   image.startsWith("built.internal/") ? "built" : baseName(image);
 
-export function stateOf({ status, available, instances, deploymentId, verdict }: Service): {
+export function stateOf({ status, available, instances, deploymentId, verdict }: ServiceSummary): {
   state: string;
   tone: Tone;
 } {
@@ -84,13 +57,16 @@ export function stateOf({ status, available, instances, deploymentId, verdict }:
 }
 
 /** A project of which nothing serves is more than degraded. */
-export function stateOfProject({ status, available }: Project): { state: string; tone?: Tone } {
+export function stateOfProject({ status, available }: ProjectSummary): {
+  state: string;
+  tone?: Tone;
+} {
   return status === "Degraded" && available === 0
     ? { state: "Down", tone: "bad" }
     : { state: status };
 }
 
-export function routesOf({ routes = [] }: Service): Route[] {
+export function routesOf({ routes = [] }: ServiceSummary): Route[] {
   return routes.flatMap(({ hosts, paths, https, port }): Route[] => {
     if (!hosts) return port ? [{ label: `Port ${port}`, kind: "Published" }] : [];
     const scheme = https ? "https" : "http";
@@ -105,6 +81,6 @@ export function routesOf({ routes = [] }: Service): Route[] {
 }
 
 /** The names under which the masters list the project's problems. */
-export function subjectsOf({ id, services }: Project): string[] {
+export function subjectsOf({ id, services }: ProjectSummary): string[] {
   return [id, ...services.flatMap(routesOf).flatMap(({ host }) => host ?? [])];
 }

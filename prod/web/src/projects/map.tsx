@@ -4,12 +4,13 @@ import { useEffect, useState } from "preact/hooks";
 import * as format from "../lib/format";
 import { hostName } from "../lib/hosts";
 import { href } from "../lib/route";
+import { ProjectSummary, ServiceSummary, Volume } from "../marathon/answers";
 import { links } from "../marathon/api";
-import { appsOf, isCurrent, useVolumes, Volume } from "../marathon/volumes_page";
+import { appsOf, isCurrent, useVolumes } from "../marathon/volumes_page";
 import { Arrows, Edge, useLayout } from "../ui/graph";
 import { Icon, IconName } from "../ui/icons";
 import { Tone } from "../ui/parts";
-import { baseName, imageName, Project, routesOf, Service, stateOf } from "./api";
+import { baseName, imageName, routesOf, stateOf } from "./api";
 
 interface Node {
   icon: IconName;
@@ -17,7 +18,7 @@ interface Node {
   detail?: string;
   tone: Tone;
   link?: string;
-  service?: Service;
+  service?: ServiceSummary;
 }
 
 const MAX_DOTS = 6;
@@ -47,7 +48,7 @@ function volumeNode({ kind, name, host, usedBytes, state, hostSilent }: Volume):
   };
 }
 
-function graphOf(services: Service[], volumes: Volume[]) {
+function graphOf(services: ServiceSummary[], volumes: Volume[]) {
   const nodes = new Map<string, Node>();
   const edges: Edge[] = [];
   for (const service of services) {
@@ -142,7 +143,7 @@ function Drawing({ nodes, edges }: ReturnType<typeof graphOf>) {
   );
 }
 
-export function ProjectMap({ project }: { project: Project }) {
+export function ProjectMap({ project }: { project: ProjectSummary }) {
   const graph = graphOf(project.services, useVolumes(project.id) ?? []);
   if (graph.edges.length <= MAX_EDGES) return <Drawing {...graph} />;
   return <p class="muted">The project has too many connections to draw.</p>;

@@ -3,6 +3,7 @@ import { ProblemList, useProblemsOf } from "../cluster/problems";
 import * as format from "../lib/format";
 import { useMayChange } from "../lib/rights";
 import { href, useParam } from "../lib/route";
+import { ProjectSummary, ServiceSummary, Source } from "../marathon/answers";
 import { forcible, links, urls } from "../marathon/api";
 import { consequencesOf, deploy } from "../marathon/changes";
 import {
@@ -18,18 +19,9 @@ import { actions, text } from "../ui/columns";
 import { Events } from "../ui/events";
 import { Empty, Notice, Page, Status, Tabs, When } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
-import {
-  baseName,
-  imageName,
-  Project,
-  Service,
-  stateOf,
-  stateOfProject,
-  subjectsOf,
-  useProjects,
-} from "./api";
+import { baseName, imageName, stateOf, stateOfProject, subjectsOf, useProjects } from "./api";
 import { ProjectMap } from "./map";
-import { Source, SourceCard, useSource } from "./source";
+import { SourceCard, useSource } from "./source";
 import { ProjectFiles, ProjectVersions } from "./versions";
 
 const CHANGES = {
@@ -47,7 +39,7 @@ const CHANGES = {
   },
 };
 
-function Actions({ project: { id, kind, status } }: { project: Project }) {
+function Actions({ project: { id, kind, status } }: { project: ProjectSummary }) {
   if (!useMayChange("app", id)) return null;
   const destroy = kind === "project" ? askToDestroyProject : askToDestroyGroup;
   const button = (verb: keyof typeof CHANGES) => {
@@ -80,11 +72,12 @@ function Actions({ project: { id, kind, status } }: { project: Project }) {
   );
 }
 
-const noteOf = ({ reason, warnings = [] }: Service) => [reason, ...warnings].join(" ").trim();
+const noteOf = ({ reason, warnings = [] }: ServiceSummary) =>
+  [reason, ...warnings].join(" ").trim();
 
-function Services({ project: { id, services, serviceCount } }: { project: Project }) {
+function Services({ project: { id, services, serviceCount } }: { project: ProjectSummary }) {
   const mayChange = useMayChange("app", id);
-  const columns: Column<Service>[] = [
+  const columns: Column<ServiceSummary>[] = [
     {
       key: "name",
       title: "Service",
@@ -113,7 +106,7 @@ function Services({ project: { id, services, serviceCount } }: { project: Projec
     },
     ...(services.some(noteOf) ? [{ ...text("Notes", noteOf, true), prose: true }] : []),
     {
-      ...actions(13, ({ id: app, kind = "app", instances, job }: Service) => (
+      ...actions(13, ({ id: app, kind = "app", instances, job }: ServiceSummary) => (
         <>
           <a class="button small" href={links.app(app, "logs")}>
             Logs
@@ -158,7 +151,7 @@ function Services({ project: { id, services, serviceCount } }: { project: Projec
   );
 }
 
-function Body({ project, source }: { project: Project; source?: Source }) {
+function Body({ project, source }: { project: ProjectSummary; source?: Source }) {
   const [tab, setTab] = useParam("tab", "overview");
   const { id } = project;
   const jobs = project.services.flatMap(({ job }) => job ?? []);

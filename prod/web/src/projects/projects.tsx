@@ -6,6 +6,7 @@ import { byHand } from "../lib/hosts";
 import { useLive } from "../lib/live";
 import { href, useParam } from "../lib/route";
 import { useStore } from "../lib/store";
+import { ProjectSummary, SourceList } from "../marathon/answers";
 import { links, urls } from "../marathon/api";
 import { Button } from "../ui/actions";
 import { Icon } from "../ui/icons";
@@ -13,18 +14,16 @@ import { Card, Empty, Page, Search, Status, Time, When } from "../ui/parts";
 import {
   baseName,
   imageName,
-  Project,
   routesOf,
   stateOf,
   stateOfProject,
   subjectsOf,
   useProjects,
 } from "./api";
-import { Source } from "./source";
 
 const PAGE_SIZE = 24;
 
-function Tile({ project }: { project: Project }) {
+function Tile({ project }: { project: ProjectSummary }) {
   const { id, kind, services, serviceCount, version, commit, subject } = project;
   const problems = useProblemsOf(subjectsOf(project));
   const routes = services.flatMap(routesOf);
@@ -105,7 +104,7 @@ export function ProjectsPage() {
   const offset = Math.max(0, parseInt(from) || 0);
   const loaded = useProjects("/", { q: search.trim(), offset, limit: PAGE_SIZE });
   const isByHand = useStore(byHand);
-  const sources = useLive<{ sources: Source[] }>(urls.source("/"), { gap: 10_000 });
+  const sources = useLive<SourceList>(urls.source("/"), { gap: 10_000 });
   const filter = (text: string) => {
     setFrom("0");
     setSearch(text);

@@ -7,6 +7,7 @@ import { Loaded, useLive } from "../lib/live";
 import { urlOf } from "../lib/programs";
 import { useMayChange } from "../lib/rights";
 import { href, navigate, useUnsaved } from "../lib/route";
+import { Source } from "../marathon/answers";
 import { links, problemsOf, urls } from "../marathon/api";
 import { useSummary } from "../marathon/app";
 import { useTasks } from "../marathon/tasks";
@@ -14,36 +15,6 @@ import { ask, Button, perform } from "../ui/actions";
 import { Input } from "../ui/fields";
 import { taskUrl } from "../ui/merged_output";
 import { Card, Facts, Notice, Page, Status, Tabs, Tone } from "../ui/parts";
-
-export interface Source {
-  id: string;
-  /** A pasted file has none. */
-  repository?: string;
-  branch?: string;
-  path?: string;
-  /** The source is only planned until a user deploys it. */
-  hold: boolean;
-  state: "waiting" | "planning" | "planned" | "deploying" | "deployed" | "failed";
-  /** The state, or else "held", "cancelled", "rolled back" or "replaced". */
-  status?: string;
-  commit?: string;
-  runningCommit?: string;
-  /** A newer commit that has not begun. */
-  waitingCommit?: string;
-  paused?: boolean;
-  /** The cluster was restored, so a waiting commit needs a user's request. */
-  restored?: boolean;
-  /** Set while a failed build is repeated. */
-  attempt?: number;
-  error?: string;
-  log?: string;
-  fetchError?: string;
-  waitReason?: string;
-  hook?: string;
-  hookUrl?: string;
-  /** These services of a deployed commit wait at their canaries. */
-  heldServices?: string[];
-}
 
 const TONES: Record<string, Tone> = {
   deployed: "good",

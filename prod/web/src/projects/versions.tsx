@@ -3,6 +3,7 @@ import { withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { useMayChange } from "../lib/rights";
 import { useParam } from "../lib/route";
+import { Project, ProjectList, ProjectVersion } from "../marathon/answers";
 import { Definition, forcible, urls, withoutVersion } from "../marathon/api";
 import { reviewAndDeploy } from "../marathon/changes";
 import { Diff, TextDiff } from "../marathon/versions";
@@ -11,47 +12,27 @@ import { Card, Empty, Facts, Notice, Pending, Status, Tabs, Time } from "../ui/p
 import { baseName } from "./api";
 import { describeChange } from "./changes";
 
-interface Version {
-  version: number;
-  time: string;
-  interrupted: boolean;
-  previous?: number;
-  definitions: (Definition & { id: string })[];
-  user?: string;
-  commit?: string;
-  subject?: string;
-  /** Before variables were replaced. A version from before 3.3 has none. */
-  files?: { path: string; content: string }[];
-  /** Whether a service was edited or rolled back alone since those files were deployed. */
-  differsFromFiles?: boolean;
-}
-
-interface History {
-  id: string;
-  version?: number;
-  /** Newest first. */
-  versions: Version[];
-}
-
-function differences(from: Version | undefined, to: Version) {
-  const ids = new Set([...to.definitions, ...(from?.definitions ?? [])].map(({ id }) => id));
+function differences(from: ProjectVersion | undefined, to: ProjectVersion) {
+  const ids = new Set(
+    [to, from].flatMap((one) => one?.definitions ?? []).map(({ id }) => id as string),
+  );
   const text = (definition?: Definition) =>
     definition && JSON.stringify(withoutVersion(definition));
   return [...ids].flatMap((id) => {
     const [before, after] = [from, to].map((one) =>
-      one?.definitions.find((each) => each.id === id),
+      one?.definitions?.find((each) => each.id === id),
     );
     const effect = !before ? "added" : after ? describeChange(before, after) : "removed";
     return text(before) === text(after) ? [] : [{ id, before, after, effect }];
   });
 }
 
-function changedFiles(from: Version | undefined, to: Version) {
-  if (!to.files?.length || (from && !from.files?.length)) return [];
+function changedFiles(from: ProjectVersion | undefined, to: ProjectVersion) {
+  if (!to.files.length || (from && !from.files.length)) return [];
   const paths = new Set([...to.files, ...(from?.files ?? [])].map(({ path }) => path));
   return [...paths].flatMap((path) => {
     const [before, after] = [from, to].map(
-      (one) => one?.files?.find((file) => file.path === path)?.content,
+      (one) => one?.files.find((file) => file.path === path)?.content,
     );
     return before === after ? [] : [{ path, before, after }];
   });
@@ -59,7 +40,11 @@ function changedFiles(from: Version | undefined, to: Version) {
 
 const EDITED = "A service was edited or rolled back alone, so it differs from the file.";
 
-function askToRollBack(id: string, current: Version | undefined, wanted: Version): void {
+function askToRollBack(
+  id: string,
+  current: ProjectVersion | undefined,
+  wanted: ProjectVersion,
+): void {
   const url = withQuery(urls.rollback(id), { version: wanted.version });
   ask({
     title: `Roll ${id} back to version ${wanted.version}?`,
@@ -82,7 +67,7 @@ function askToRollBack(id: string, current: Version | undefined, wanted: Version
   });
 }
 
-function Changes({ history, chosen }: { history: History; chosen: Version }) {
+function Changes({ history, chosen }: { history: Project; chosen: ProjectVersion }) {
   const [mode, setMode] = useParam("diff", "change");
   const mayChange = useMayChange("app", history.id);
   const find = (number?: number) => history.versions.find(({ version }) => version === number);
@@ -145,7 +130,7 @@ function Changes({ history, chosen }: { history: History; chosen: Version }) {
 }
 
 function useVersions(id: string, embed: string) {
-  const { data, error } = useLive<{ projects: History[] }>(`${urls.project(id)}?${embed}`, {
+  const { data, error } = useLive<ProjectList>(`${urls.project(id)}?${embed}`, {
     gap: 2000,
   });
   return { data, error, history: data?.projects.find((project) => project.id === id) };
