@@ -3,8 +3,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/protocol/answers/apps.pb.h"
 #include "core/protocol/client/apps.h"
-#include "core/protocol/client/deployments.h"
 #include "core/protocol/client/instances.h"
 #include "core/protocol/client/jobs.h"
 #include "core/protocol/client/tasks.h"
@@ -20,11 +20,11 @@ std::string ProblemOf(absl::string_view text) {
 }
 
 TEST(Decode, NamesTheFirstKeyThatIsMissingOrOfAnotherType) {
-  EXPECT_EQ(ProblemOf<client::AppList>(R"({"apps":[],"later":1})"), "");
-  EXPECT_EQ(ProblemOf<client::AppList>("null"), "it is not an object");
-  EXPECT_EQ(ProblemOf<client::AppList>(R"({"apps":null})"),
+  EXPECT_EQ(ProblemOf<answers::AppList>(R"({"apps":[],"later":1})"), "");
+  EXPECT_EQ(ProblemOf<answers::AppList>("null"), "it is not an object");
+  EXPECT_EQ(ProblemOf<answers::AppList>(R"({"apps":null})"),
             "'apps' is missing");
-  EXPECT_EQ(ProblemOf<client::AppList>(R"({"apps":{}})"),
+  EXPECT_EQ(ProblemOf<answers::AppList>(R"({"apps":{}})"),
             "'apps' is not an array");
   EXPECT_EQ(ProblemOf<client::JobList>("{}"), "it is not an array");
   EXPECT_EQ(ProblemOf<client::JobList>(R"([{"name":"a"},{},1])"),

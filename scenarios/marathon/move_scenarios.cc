@@ -14,6 +14,8 @@
 #include "core/cli/drain/rebalance.h"
 #include "core/cli/drain/service_mover.h"
 #include "core/master/host_operations/operation_store.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/operations.pb.h"
 #include "core/protocol/client/cluster.h"
 #include "core/protocol/client/framework_client.h"
 #include "core/protocol/client/maintenance.h"
@@ -225,7 +227,7 @@ SCENARIO(Rebalance, ADecayedSpreadIsRestoredThroughFailovers) {
     const http::Response answer =
         c.Call("POST", StrCat("/v2/quorate/rebalance", query), body);
     return cli::RebalanceLines(
-        client::Decode<client::RebalancePlan>(
+        client::Decode<answers::RebalancePlan>(
             json::Parse(answer.body).value_or(json::Value()))
             .value());
   };

@@ -10,7 +10,9 @@
 #include "core/agent/containerizer/launch_step.h"
 #include "core/base/json/copy.h"
 #include "core/cli/workloads/workload_views.h"
-#include "core/protocol/client/deployments.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/client/decode.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
 
@@ -236,13 +238,13 @@ SCENARIO(Service, OneThatWaitsForItsHostIsNotShownAsHealthy) {
   c.Running(kShopWeb).at(0)->agent->LosePower();
   world.RunFor(40s);
   EXPECT_NOW(c.Starts(kShopWeb).size() == 1);
-  const client::AppSummary app =
-      client::As<client::AppList>(c.Get("/v2/quorate/apps")).apps.at(0);
-  EXPECT_NOW(app.running == 0 && app.healthy == 0);
-  const std::string shown =
-      absl::StrJoin(cli::InstanceLines(c.Get("/v2/apps/shop/web/tasks"), {},
-                                       app.suspected_task_ids),
-                    "\n");
+  const answers::AppSummary app =
+      client::As<answers::AppList>(c.Get("/v2/quorate/apps")).apps().at(0);
+  EXPECT_NOW(app.running() == 0 && app.healthy() == 0);
+  const std::string shown = absl::StrJoin(
+      cli::InstanceLines(c.Get("/v2/apps/shop/web/tasks"), {},
+                         answers::ToVector(app.suspected_task_ids())),
+      "\n");
   EXPECT_NOW(absl::StrContains(shown, "host is silent  unknown"));
   EXPECT_SOON(c.Starts(kShopWeb).size() == 2, 2min);
 }

@@ -7,8 +7,9 @@
 #include "core/definitions/compose/names.h"
 #include "core/definitions/compose/translate.h"
 #include "core/definitions/json/object.h"
-#include "core/protocol/client/projects.h"
-#include "core/protocol/client/volumes.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/volumes.pb.h"
+#include "core/protocol/client/decode.h"
 #include "io/status_macros.h"
 
 namespace quorate::whatif {
@@ -33,12 +34,12 @@ absl::StatusOr<compose::TranslateOptions> OptionsFor(
   for (const compose::DeployedApp& app : options.cluster.project.apps) {
     if (!app.origin.empty()) options.origin = app.origin;
   }
-  ASSIGN_OR_RETURN(const auto list, client::Decode<client::VolumeList>(
+  ASSIGN_OR_RETURN(const auto list, client::Decode<answers::VolumeList>(
                                         ask("/v2/quorate/volumes")));
   options.cluster.volumes.emplace();
-  for (const client::VolumeRecord& volume : list.volumes) {
-    options.cluster.volumes->insert(volume.name);
-    options.cluster.volume_agents[volume.name] = volume.agent_id;
+  for (const answers::Volume& volume : list.volumes()) {
+    options.cluster.volumes->insert(volume.name());
+    options.cluster.volume_agents[volume.name()] = volume.agent_id();
   }
   for (const auto& [name, service] : project.root["services"].members) {
     if (!service["build"].is_null() && service["image"].is_null())
@@ -101,7 +102,7 @@ absl::StatusOr<cli::DefinitionFile> ComposeProject::Request(
     app = std::move(definition.value);
   }
   return cli::DefinitionFile{
-      .target = absl::StrCat(client::ProjectList::kPath, group, "?"),
+      .target = absl::StrCat(answers::kProjectsPath, group, "?"),
       .body = marathon::ObjectText([&](marathon::ObjectWriter& out) {
         out.Key("services").Raw(json::ToText(json::Value(result.apps)));
         out.Put("otherServices", result.other_services);

@@ -9,12 +9,14 @@
 #include "core/base/json/copy.h"
 #include "core/flags/text.h"
 #include "core/marathon/engine/engine.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/operations.pb.h"
 #include "core/protocol/api/json.h"
 #include "core/protocol/api/quota.pb.h"
 #include "core/protocol/client/cluster.h"
+#include "core/protocol/client/decode.h"
 #include "core/protocol/client/deployments.h"
 #include "core/protocol/client/jobs.h"
-#include "core/protocol/client/operations.h"
 #include "core/protocol/wire/host_attribute.h"
 #include "core/resources/attributes.h"
 #include "core/resources/operations.h"
@@ -149,13 +151,13 @@ Operator::Result Operator::Do(const Event::Drain& event) {
     const json::Value::Object body = {
         {"agent", json::Value(agent->seed.fields->id)}};
     ASSIGN_OR_RETURN(const auto operation,
-                     client::DecodeText<client::Operation>(cluster_.CallMaster(
+                     client::DecodeText<answers::Operation>(cluster_.CallMaster(
                          {.method = "POST",
                           .target = kDrainsPath,
                           .headers = {{"Content-Type", "application/json"}},
                           .body = json::ToText(json::Value(body))})));
-    Follow(
-        drains_.emplace_back(*agent, cluster_.NewMasterClient(), operation.id));
+    Follow(drains_.emplace_back(*agent, cluster_.NewMasterClient(),
+                                operation.id()));
   }
   return static_cast<int>(agents->size());
 }
@@ -164,20 +166,21 @@ Operator::Result Operator::Do(const Event::Drain& event) {
 void Operator::Follow(RunningDrain& drain) {
   const auto on_answer = [this,
                           &drain](const absl::StatusOr<std::string>& body) {
-    const auto list = client::DecodeText<client::OperationList>(body);
+    const auto list = client::DecodeText<answers::OperationList>(body);
     if (!list.ok()) {
       drain.obstacle = std::string(list.status().message());
-    } else if (!list->operations.empty()) {
-      const client::Operation& now = list->operations.front();
-      if (now.state == "succeeded" || now.step == client::kStoppingStep) {
+    } else if (!list->operations().empty()) {
+      const answers::Operation& now = list->operations(0);
+      if (now.state() == "succeeded" || now.step() == answers::kStoppingStep) {
         drain.obstacle.clear();
         drained_at_ = cluster_.world().now();
         return;
       }
-      drain.obstacle = now.ended()           ? now.error
-                       : now.waiting.empty() ? now.step
-                                             : absl::StrJoin(now.waiting, "; ");
-      if (now.ended()) return;
+      drain.obstacle = HasEnded(now) ? now.error()
+                       : now.waiting().empty()
+                           ? now.step()
+                           : absl::StrJoin(now.waiting(), "; ");
+      if (HasEnded(now)) return;
     }
     drain.retry = cluster_.console().clock().RunAfter(
         cli::DrainClient::kPollInterval, [this, &drain] { Follow(drain); });

@@ -10,7 +10,7 @@
 #include "core/base/http/message.h"
 #include "core/base/json/writer.h"
 #include "core/base/text/table.h"
-#include "core/protocol/client/deployments.h"
+#include "core/protocol/answers/ingress.pb.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -31,14 +31,14 @@ flags
 
 constexpr int kSecondsToFloat = 40;
 
-bool IsFloatingSettled(const client::BalancerList& list) {
-  const std::string& ip = list.floating_address;
+bool IsFloatingSettled(const answers::BalancerList& list) {
+  const std::string& ip = list.floating_address();
   int holders = 0;
-  for (const client::Balancer& each : list.balancers) {
-    if (!each.reporting || each.address.empty()) continue;
-    if (each.floating == "holds " + ip) {
+  for (const answers::Balancer& each : list.balancers()) {
+    if (!each.reporting() || each.address().empty()) continue;
+    if (each.floating() == "holds " + ip) {
       ++holders;
-    } else if (each.floating != (ip.empty() ? "" : "stands by for " + ip)) {
+    } else if (each.floating() != (ip.empty() ? "" : "stands by for " + ip)) {
       return false;
     }
   }
@@ -55,16 +55,12 @@ void SetFloatingAddress(Session& session, const std::string& ip) {
   session.Check(session.Marathon(request));
 }
 
-void ForgetBalancer(Session& session,
-                    const client::Answer<client::BalancerList>& list,
+void ForgetBalancer(Session& session, const answers::BalancerList& list,
                     const std::string& name) {
-  const auto is_in = [&](const char* key) {
-    return std::ranges::any_of(
-        list.source[key].items(),
-        [&](const json::Value& each) { return each.AsString() == name; });
-  };
-  if (!is_in("nameServers") && !is_in("awaited") &&
-      std::ranges::count(list.balancers, name, &client::Balancer::name) == 0) {
+  if (std::ranges::count(list.name_servers(), name) == 0 &&
+      std::ranges::count(list.awaited(), name) == 0 &&
+      std::ranges::count(list.balancers(), name, &answers::Balancer::name) ==
+          0) {
     session.Fail(absl::StrCat("Marathon lists no load balancer '",
                               Printable(name), "'; see 'mesos balancer'"));
   }
@@ -82,7 +78,7 @@ void RunBalancerCommand(Session& session) {
   session.Parse({kBalancerUsage, 0, 0});
   if (ip) SetFloatingAddress(session, *ip);
   const auto read = [&session] {
-    return session.Check(session.AskMarathon<client::BalancerList>(
+    return session.Check(session.AskMarathon<answers::BalancerList>(
         {.target = "/v2/quorate/balancers"}));
   };
   if (forgotten) ForgetBalancer(session, read(), *forgotten);
@@ -97,12 +93,12 @@ void RunBalancerCommand(Session& session) {
   const auto cell = [](const std::string& text) {
     return text.empty() ? "-" : Printable(text);
   };
-  for (const client::Balancer& each : list.balancers) {
-    table.Add({cell(each.name), cell(each.address),
-               absl::StrCat(each.silent_seconds, " s ago"),
-               cell(each.reporting ? each.floating : "")});
+  for (const answers::Balancer& each : list.balancers()) {
+    table.Add({cell(each.name()), cell(each.address()),
+               absl::StrCat(each.silent_seconds(), " s ago"),
+               cell(each.reporting() ? each.floating() : "")});
   }
-  session.Show(list.source, table.Lines());
+  session.Show(client::SourceOf(list), table.Lines());
   if (IsFloatingSettled(list)) return;
   session.Fail(
       "the floating address has not settled; see 'journalctl -u "

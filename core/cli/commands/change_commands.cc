@@ -27,9 +27,11 @@
 #include "core/definitions/spec/id.h"
 #include "core/definitions/spec/labels.h"
 #include "core/definitions/spec/version.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/client/apps.h"
 #include "core/protocol/client/causes.h"
-#include "core/protocol/client/deployments.h"
 #include "core/protocol/client/jobs.h"
 #include "core/protocol/problems/remedies.h"
 #include "core/protocol/wire/names.h"
@@ -141,15 +143,16 @@ json::Value StoredPod(Session& session, const Workload& pod) {
 
 // The job of `app`, if that is a scheduled service and is stopped already.
 std::vector<std::string> PausedJobsOf(Session& session, const Workload& app) {
-  if (app.app().instances > 0) return {};
+  if (app.app().instances() > 0) return {};
   const auto project =
       FindProject(session, std::string(marathon::ParentId(app.id)));
   if (absl::IsNotFound(project.status()) ||
       session.LacksServer(project.status()))
     return {};
-  for (const client::ProjectJob& job : session.Check(project).jobs) {
-    if (job.stopped && job.name == wire::JobOfService(app.id))
-      return {job.name};
+  if (!project.ok()) session.FailWith(project.status());
+  for (const answers::ProjectJob& job : project->jobs()) {
+    if (job.stopped() && job.name() == wire::JobOfService(app.id))
+      return {job.name()};
   }
   return {};
 }
@@ -184,19 +187,21 @@ std::vector<std::string> UpgradeMovedTags(Session& session,
 }
 
 [[noreturn]] void RestartServices(Session& session,
-                                  const client::Project& project, bool pull,
+                                  const answers::Project& project, bool pull,
                                   const DeployOptions& options) {
   std::string target =
-      absl::StrCat(client::ProjectList::kPath, client::IdPath(project.id),
+      absl::StrCat(answers::kProjectsPath, client::IdPath(project.id()),
                    "::restart", QueryOfVerifiedRoute(options));
   if (pull) {
-    for (const std::string& id :
-         UpgradeMovedTags(session, project.services, options))
+    for (const std::string& id : UpgradeMovedTags(
+             session, answers::ToVector(project.services()), options))
       absl::StrAppend(&target, "except=", http::PercentEncode(id), "&");
   }
   ExitWith(
       session,
-      RunDeployment(session, {target, "", project.services, "POST"}, options));
+      RunDeployment(session,
+                    {target, "", answers::ToVector(project.services()), "POST"},
+                    options));
 }
 
 // `mesos rollback $EMPTY` in a script must not change this directory's project.
@@ -218,12 +223,12 @@ void RequireAdmission(Session& session, const DefinitionFile& request,
     session.Because(trial.codes).Fail(trial.message);
 }
 
-std::string DescribeRollback(const client::RollbackChoice& choice,
+std::string DescribeRollback(const answers::RollbackChoice& choice,
                              const std::string& id) {
-  if (!choice.deployment.empty())
-    return "undo deployment " + choice.deployment +
+  if (!choice.deployment().empty())
+    return "undo deployment " + choice.deployment() +
            ", with all that it changes";
-  absl::string_view version = choice.version;
+  absl::string_view version = choice.version();
   const bool is_partial = absl::ConsumeSuffix(&version, "-partial");
   return absl::StrCat(
       "return to version ", version, " of ", id,
@@ -416,7 +421,7 @@ void Scale(Session& session) {
   if (pull && app.is_pod()) session.FailUsage("--pull is only for a service");
   if (pull && instances == 0)
     session.FailUsage("0 instances need no image; leave out --pull");
-  if (!app.is_pod() && (pull || (instances > 0 && app.app().instances == 0)))
+  if (!app.is_pod() && (pull || (instances > 0 && app.app().instances() == 0)))
     StartServices(session,
                   {app.Path() + "?",
                    absl::StrCat("{\"instances\":", instances, "}"),
@@ -470,9 +475,9 @@ void Stop(Session& session) {
   const absl::StatusOr<Workload> found = FindWorkload(session, name);
   if (!found.ok()) FailIfReplica(session, name);
   if (!found.ok()) {
-    const client::Project project =
+    const answers::Project project =
         FindProjectInstead(session, name, found.status());
-    NoteThatCommitsWait(session, project.id);
+    NoteThatCommitsWait(session, project.id());
     SwitchProject(session, project, "stop", flags.options());
   }
   const Workload& workload = *found;
@@ -536,34 +541,42 @@ void Rollback(Session& session) {
   const bool is_project =
       project.ok() && ExpandServiceName(session, words[0]) == words[0];
   const Workload app =
-      is_project ? Workload{.id = project->id} : FindApp(session, words[0]);
+      is_project ? Workload{.id = project->id()} : FindApp(session, words[0]);
   const std::string target = "/v2/quorate/rollback" + client::IdPath(app.id);
-  const auto answer = session.AskMarathon<client::RollbackChoice>(
+  const auto answer = session.AskMarathon<answers::RollbackChoice>(
       {.target = version.empty()
                      ? target
                      : target + "?version=" + http::PercentEncode(version)});
   auto choice = session.Check(answer);
+  if (choice.obstacle().empty() && choice.deployment().empty() &&
+      choice.version().empty())
+    session.FailWith(client::NotUnderstood(
+        client::SubjectOf<answers::RollbackChoice>(), "'version' is missing"));
   const std::string project_id(is_project ? app.id
                                           : marathon::ParentId(app.id));
   const auto request = [&] {
-    const bool undoes = !choice.deployment.empty();
+    const bool undoes = !choice.deployment().empty();
     return DefinitionFile{
-        absl::StrCat(
-            target, QueryOfVerifiedRoute(flags.options()),
-            replace_volumes ? "replaceVolumes=true&" : "",
-            undoes ? "deployment=" : "version=",
-            http::PercentEncode(undoes ? choice.deployment : choice.version),
-            "&"),
-        "", is_project ? project->services : std::vector{app.id}, "POST"};
+        absl::StrCat(target, QueryOfVerifiedRoute(flags.options()),
+                     replace_volumes ? "replaceVolumes=true&" : "",
+                     undoes ? "deployment=" : "version=",
+                     http::PercentEncode(undoes ? choice.deployment()
+                                                : choice.version()),
+                     "&"),
+        "",
+        is_project ? answers::ToVector(project->services())
+                   : std::vector{app.id},
+        "POST"};
   };
-  if (choice.source["operation"].is_string()) {
+  if (choice.has_operation()) {
     // A rollback that is refused must leave the commit alone.
     if (!version.empty()) RequireAdmission(session, request(), flags.options());
     CancelCommitInBuild(session, target, project_id, flags.options().dry_run,
                         choice);
   }
-  if (!choice.obstacle.empty())
-    session.Because(choice.codes).Fail(Printable(choice.obstacle));
+  if (!choice.obstacle().empty())
+    session.Because(answers::ToVector(choice.codes()))
+        .Fail(Printable(choice.obstacle()));
   session.Progress(Printable(DescribeRollback(choice, app.id)));
   const DeployResult result =
       RunDeployment(session, request(), flags.options());

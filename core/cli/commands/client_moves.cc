@@ -12,6 +12,8 @@
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/commands/transfer_commands.h"
 #include "core/cli/drain/service_mover.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/causes.h"
 #include "core/protocol/client/refusal.h"
 #include "io/status_macros.h"
@@ -63,8 +65,8 @@ client::AgentDrain AskAboutDrain(Session& session, const std::string& name) {
 }
 
 // Empty in a cluster without a Marathon that lists volumes.
-std::vector<client::VolumeRecord> RecordedVolumes(Session& session,
-                                                  const std::string& agent_id) {
+std::vector<answers::Volume> RecordedVolumes(Session& session,
+                                             const std::string& agent_id) {
   if (session.FindMarathon() == nullptr) return {};
   auto volumes = VolumesOnAgent(session, agent_id);
   if (volumes.ok()) return *std::move(volumes);
@@ -137,14 +139,14 @@ void RequireNoVolumes(Session& session, const std::string& agent_id) {
       left.insert("persistent volume " + id);
   }
   // Only Marathon knows named volumes, and those of an agent that is away.
-  for (const client::VolumeRecord& each : RecordedVolumes(session, agent_id)) {
-    host = each.host;
+  for (const answers::Volume& each : RecordedVolumes(session, agent_id)) {
+    host = HostOf(each);
     const std::string text = absl::StrCat(
-        each.kind, " volume ",
-        each.kind == "persistent" ? each.persistence_id : each.name);
+        each.kind(), " volume ",
+        each.kind() == "persistent" ? each.persistence_id() : each.name());
     if (!IsFormerCopy(each)) {
       left.insert(text);
-    } else if (each.kind == "persistent") {
+    } else if (each.kind() == "persistent") {
       left.erase(text);
     }
   }

@@ -12,7 +12,10 @@
 #include "core/cli/commands/project_images.h"
 #include "core/definitions/compose/builders.h"
 #include "core/definitions/compose/names.h"
-#include "core/protocol/client/projects.h"
+#include "core/protocol/answers/common.pb.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/wire/built_images.h"
 
 namespace quorate::cli::commands {
@@ -41,8 +44,8 @@ void ComposeBuilds::CheckFlags() {
 }
 
 std::string ComposeBuilds::RegistryOf(const std::string& image,
-                                      const json::Value& origin) const {
-  if (!origin["built"].AsBool(true)) return "";
+                                      const answers::Origin& origin) const {
+  if (origin.has_built() && !origin.built()) return "";
   const std::string repository = image.substr(0, image.find("@sha256:"));
   const std::string group = "/" + compose::IdSegment(project_.name);
   const std::string parent = repository.substr(0, repository.rfind('/'));
@@ -56,20 +59,22 @@ std::string ComposeBuilds::RegistryOf(const std::string& image,
 
 std::string ComposeBuilds::RememberedRegistry() {
   if (options_.cluster.project.apps.empty()) return "";
-  const auto stored = session_.Marathon(
+  const auto stored = session_.Check(session_.AskMarathon<answers::ProjectList>(
       {.target =
-           absl::StrCat(client::ProjectList::kPath, "/",
-                        compose::IdSegment(project_.name), "?embed=origins")});
-  const json::Value project = session_.Check(stored)["projects"][size_t{0}];
+           absl::StrCat(answers::kProjectsPath, "/",
+                        compose::IdSegment(project_.name), "?embed=origins")}));
+  const answers::Project project =
+      stored.projects().empty() ? answers::Project() : stored.projects(0);
+  auto origins = answers::ToMap(project.origins());
   for (const compose::DeployedApp& app : options_.cluster.project.apps) {
-    std::string found = RegistryOf(app.image, project["origins"][app.id]);
+    std::string found = RegistryOf(app.image, origins[app.id]);
     if (!found.empty()) return found;
   }
+  if (project.versions().empty()) return "";
   // A rollback to a version that was pulled does not end the building.
-  const json::Value& newest = project["versions"][size_t{0}];
-  for (const auto& [id, image] : newest["images"].members()) {
-    std::string found =
-        RegistryOf(std::string(image.AsString()), newest["origins"][id]);
+  origins = answers::ToMap(project.versions(0).origins());
+  for (const answers::TextEntry& image : project.versions(0).images()) {
+    std::string found = RegistryOf(image.value(), origins[image.key()]);
     if (!found.empty()) return found;
   }
   return "";

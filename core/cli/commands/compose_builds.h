@@ -14,6 +14,10 @@
 #include "core/cli/commands/session.h"
 #include "core/definitions/compose/translate.h"
 
+namespace quorate::answers {
+class Origin;
+}
+
 namespace quorate::cli::commands {
 
 class ComposeBuilds {
@@ -45,7 +49,7 @@ class ComposeBuilds {
  private:
   // Empty unless `image` is the result of a build of this project.
   std::string RegistryOf(const std::string& image,
-                         const json::Value& origin) const;
+                         const answers::Origin& origin) const;
   std::string RememberedRegistry();
   bool KeepsDeployedImage(const std::string& repository);
 

@@ -21,6 +21,8 @@
 #include "core/definitions/spec/modes.h"
 #include "core/definitions/spec/networking.h"
 #include "core/definitions/spec/service_policies.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/client/apps.h"
 #include "core/protocol/client/causes.h"
 #include "core/protocol/client/codes.h"
@@ -31,44 +33,21 @@ namespace {
 constexpr io::Duration kLookupLimit = std::chrono::minutes(5);
 constexpr io::Duration kLookupOutageLimit = std::chrono::minutes(1);
 
-struct LookupResult {
-  std::string name;
-  std::string state;
-  std::string message;
-  std::string label;
-  std::vector<std::string> agent_ids;
-  std::vector<std::string> missing;  // Host paths that no agent has.
-  std::string summary;
-  std::string host_platform;
-
-  void Read(const client::Field& in) {
-    in.Required("name", name);
-    in.Required("state", state);
-    in.Optional("message", message);
-    in.Optional("label", label);
-    in.Optional("agentIds", agent_ids);
-    in.Optional("missing", missing);
-    in.Optional("summary", summary);
-    in.Optional("hostPlatform", host_platform);
-  }
-};
-
-struct LookupResults {
-  static constexpr char kSubject[] = "Marathon's answer to the lookup";
-
-  std::vector<LookupResult> results;
-
-  void Read(const client::Field& in) { in.Required("results", results); }
-};
+answers::Lookup UnansweredLookup(const std::string& name, const char* state) {
+  answers::Lookup result;
+  result.set_name(name);
+  result.set_state(state);
+  return result;
+}
 
 // Repeats the request until no result is pending.
-std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
-                                      std::map<std::string, json::Value> open,
-                                      bool is_optional = false) {
+std::vector<answers::Lookup> AwaitLookup(
+    Session& session, const std::string& path,
+    std::map<std::string, json::Value> open, bool is_optional = false) {
   const std::string target =
       absl::StrCat(path, "?lookup=", session.environment().random().Uuid());
   const io::Instant began = session.clock().Now();
-  std::vector<LookupResult> results;
+  std::vector<answers::Lookup> results;
   bool has_said = false;
   while (!open.empty()) {
     json::Value::Array apps;
@@ -77,7 +56,7 @@ std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
     const io::Duration interval = std::clamp<io::Duration>(
         (asked - began) / 3, std::chrono::milliseconds(100),
         std::chrono::seconds(1));
-    const auto answer = session.AskMarathon<LookupResults>(
+    const auto answer = session.AskMarathon<answers::LookupList>(
         {.method = "POST",
          .target = absl::StrCat(
              target, "&waitMs=",
@@ -87,9 +66,9 @@ std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
     const io::Duration waited = session.clock().Now() - began;
     if (is_optional && !answer.ok()) break;
     if (!absl::IsUnavailable(answer.status()) || waited > kLookupOutageLimit) {
-      const LookupResults all = session.Check(answer);
-      for (const LookupResult& each : all.results) {
-        if (each.state != "pending" && open.erase(each.name) > 0)
+      const answers::LookupList all = session.Check(answer);
+      for (const answers::Lookup& each : all.results()) {
+        if (each.state() != "pending" && open.erase(each.name()) > 0)
           results.push_back(each);
       }
     }
@@ -107,14 +86,15 @@ std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
     session.Sleep(std::max(asked + interval - session.clock().Now(),
                            io::Duration::zero()));
   }
-  for (const auto& [name, app] : open) results.push_back({name, "unsupported"});
+  for (const auto& [name, app] : open)
+    results.push_back(UnansweredLookup(name, "unsupported"));
   return results;
 }
 
 // A warning leaves out the image's name, which it has already, and the
 // registry client's own words, which follow the advice.
-std::string ShortCause(const LookupResult& result) {
-  return result.summary.empty() ? result.message : result.summary;
+std::string ShortCause(const answers::Lookup& result) {
+  return result.summary().empty() ? result.message() : result.summary();
 }
 
 // The codes with which Marathon would refuse `app`.
@@ -136,28 +116,28 @@ std::optional<marathon::ResolvedImage> NewerImageOf(
   compose::App question(spec.id);
   question.image() = {running->name, /*force_pull=*/true};
   question.task.constraints = spec.constraints;
-  const LookupResult result =
+  const answers::Lookup result =
       AwaitLookup(session, "/v2/quorate/images" + group,
                   {{running->name, session.Check(question.ToJson())}})
           .front();
-  auto image = marathon::DecodeResolvedImage(result.label);
+  auto image = marathon::DecodeResolvedImage(result.label());
   if (!image || image->digest.empty()) {
     session.Progress(Printable(
         absl::StrCat("warning: ", spec.id,
                      " keeps its image, because that cannot be looked up: ",
-                     result.message)));
+                     result.message())));
     return std::nullopt;
   }
   image->name = running->name;
   return image->digest == running->digest ? std::nullopt : image;
 }
 
-LookupResult AskRegistry(Session& session, const std::string& group,
-                         const std::string& image) {
+answers::Lookup AskRegistry(Session& session, const std::string& group,
+                            const std::string& image) {
   compose::App question(group + "/image");
   question.image() = {image, /*force_pull=*/true};
   const auto app = question.ToJson();
-  if (!app.ok()) return {image, "refused"};
+  if (!app.ok()) return UnansweredLookup(image, "refused");
   return AwaitLookup(session, "/v2/quorate/images" + group, {{image, *app}},
                      /*is_optional=*/true)
       .front();
@@ -169,25 +149,26 @@ void LookUpImages(Session& session, const std::string& group,
                   const compose::Translation& draft, bool dry_run,
                   compose::TranslateOptions& options) {
   std::map<std::string, std::vector<std::string>> unresolved;  // By cause.
-  for (LookupResult& each : AwaitLookup(session, "/v2/quorate/images" + group,
-                                        draft.image_questions)) {
-    compose::ImageAnswer& answer = options.images[each.name];
-    answer.image = marathon::DecodeResolvedImage(each.label);
-    answer.host_platform = each.host_platform;
-    if (!answer.image && each.message.empty())
-      each.message = "no agent can look up images";
-    const bool goes_on =
-        each.state == "found" || (each.state == "unsupported" && !options.pull);
+  for (answers::Lookup& each : AwaitLookup(
+           session, "/v2/quorate/images" + group, draft.image_questions)) {
+    compose::ImageAnswer& answer = options.images[each.name()];
+    answer.image = marathon::DecodeResolvedImage(each.label());
+    answer.host_platform = each.host_platform();
+    if (!answer.image && each.message().empty())
+      each.set_message("no agent can look up images");
+    const bool goes_on = each.state() == "found" ||
+                         (each.state() == "unsupported" && !options.pull);
     if (!goes_on) {
-      answer.error = each.message;
+      answer.error = each.message();
       session.Because({client::kNoImageCode});
-      if (dry_run && (each.state == "refused" || each.state == "unreachable"))
+      if (dry_run &&
+          (each.state() == "refused" || each.state() == "unreachable"))
         answer.error += "; --print checks the files without looking up images";
     } else if (!answer.image) {
-      unresolved[ShortCause(each)].push_back(each.name);
-    } else if (!each.message.empty()) {
+      unresolved[ShortCause(each)].push_back(each.name());
+    } else if (!each.message().empty()) {
       session.Progress(Printable(
-          absl::StrCat("warning: ", each.name, ": ", ShortCause(each))));
+          absl::StrCat("warning: ", each.name(), ": ", ShortCause(each))));
     }
   }
   for (const auto& [cause, names] : unresolved) {
@@ -201,17 +182,17 @@ void LookUpImages(Session& session, const std::string& group,
 
 std::string CurrentDigestOf(Session& session, const std::string& group,
                             const std::string& image) {
-  const LookupResult result = AskRegistry(session, group, image);
-  const auto found = marathon::DecodeResolvedImage(result.label);
+  const answers::Lookup result = AskRegistry(session, group, image);
+  const auto found = marathon::DecodeResolvedImage(result.label());
   // An answer with a warning may come from an agent's cache.
-  return found && result.state == "found" && result.message.empty()
+  return found && result.state() == "found" && result.message().empty()
              ? found->digest
              : "";
 }
 
 bool IsRefusedImage(Session& session, const std::string& group,
                     const std::string& image) {
-  return AskRegistry(session, group, image).state == "refused";
+  return AskRegistry(session, group, image).state() == "refused";
 }
 
 void CheckImagesOfJobs(Session& session, std::vector<Definition>& definitions) {
@@ -227,30 +208,30 @@ void CheckImagesOfJobs(Session& session, std::vector<Definition>& definitions) {
     question.image().name = name;
     const json::Value app = session.Check(question.ToJson());
     // Jobs need no Marathon, and their user may have no rights there.
-    const LookupResult result =
+    const answers::Lookup result =
         AwaitLookup(session, "/v2/quorate/images" + group, {{name, app}},
                     /*is_optional=*/true)
             .front();
-    if (result.state == "refused")
+    if (result.state() == "refused")
       job.ignored.push_back(Printable(absl::StrCat(
           job.name,
-          ": its runs will fail for lack of their image: ", result.message)));
+          ": its runs will fail for lack of their image: ", result.message())));
   }
 }
 
 void LookUpHostPaths(Session& session, const std::string& group,
                      const compose::Translation& draft,
                      compose::TranslateOptions& options) {
-  for (const LookupResult& each : AwaitLookup(
+  for (const answers::Lookup& each : AwaitLookup(
            session, "/v2/quorate/host-paths" + group, draft.path_questions)) {
-    if (each.state == "refused")
+    if (each.state() == "refused")
       session.Because({client::kSilentHostCode})
-          .Fail(Printable(absl::StrCat("nothing was changed: ", each.name, ": ",
-                                       each.message)));
-    options.path_holders[each.name] = each.agent_ids;
-    for (const std::string& path : each.missing)
+          .Fail(Printable(absl::StrCat("nothing was changed: ", each.name(),
+                                       ": ", each.message())));
+    options.path_holders[each.name()] = answers::ToVector(each.agent_ids());
+    for (const std::string& path : each.missing())
       session.Progress(Printable(
-          absl::StrCat("data: ", each.name, ": No host has ", path,
+          absl::StrCat("data: ", each.name(), ": No host has ", path,
                        ", so it starts with an empty directory there.")));
   }
 }

@@ -16,6 +16,8 @@
 #include "core/cli/workloads/line_splitter.h"
 #include "core/definitions/json/object.h"
 #include "core/definitions/json/text.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/answers/meanings.h"
 #include "core/protocol/wire/names.h"
 
 namespace quorate::cli::commands {
@@ -160,7 +162,7 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
       return session.shell().Confirm(question).value_or(true);
     };
   }
-  std::deque<client::TaskFailure> crashes;
+  std::deque<answers::TaskFailure> crashes;
   asking.on_crash = [&](const auto& crash) { crashes.push_back(crash); };
   std::optional<DeployResult> result;
   StepDisplay progress(session);
@@ -174,7 +176,8 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
   for (;; crashes.pop_front()) {
     session.shell().RunLoopUntil([&] { return result || !crashes.empty(); });
     if (result) break;
-    ShowFailedTask(session, crashes.front().task_id, crashes.front().agent_id);
+    ShowFailedTask(session, crashes.front().task_id(),
+                   crashes.front().agent_id());
   }
   AwaitJobsOf(session, options, began, paused_jobs, *result);
   if (result->kind != DeployResult::Kind::kSucceeded)
@@ -187,9 +190,9 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
 
 bool AwaitsItsPromotion(Session& session, const std::string& deployment_id) {
   if (deployment_id.empty()) return false;
-  const auto progress = session.AskMarathon<client::DeploymentProgress>(
+  const auto progress = session.AskMarathon<answers::DeploymentProgress>(
       {.target = "/v2/quorate/deployments/" + deployment_id});
-  return progress.ok() && progress->is_running();
+  return progress.ok() && !HasEnded(*progress);
 }
 
 DeployResult PreviewSilently(Session& session, const DefinitionFile& file,

@@ -14,8 +14,10 @@
 #include "core/definitions/compose/names.h"
 #include "core/definitions/compose/replicas.h"
 #include "core/definitions/spec/id.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/causes.h"
-#include "core/protocol/client/volumes.h"
 #include "core/protocol/problems/remedies.h"
 #include "core/protocol/wire/followers.h"
 
@@ -58,22 +60,21 @@ bool IsOwnVolume(const compose::Project& project, const std::string& volume) {
 
 void DeleteProjectVolumes(Session& session, const compose::Project& project,
                           const std::string& id, bool dry_run) {
-  std::vector<client::VolumeRecord> volumes;
+  std::vector<answers::Volume> volumes;
   for (int poll = 0; poll < kMaxPollsForIdleVolumes; ++poll) {
-    volumes = session
-                  .Check(session.AskMarathon<client::VolumeList>(
-                      {.target = "/v2/quorate/volumes"}))
-                  .volumes;
+    const auto list = session.Check(session.AskMarathon<answers::VolumeList>(
+        {.target = "/v2/quorate/volumes"}));
+    volumes = answers::ToVector(list.volumes());
     std::erase_if(volumes, [&](const auto& each) {
-      return !each.name.starts_with(id + "/") || each.state == "deleted";
+      return !each.name().starts_with(id + "/") || each.state() == "deleted";
     });
-    if (dry_run || std::ranges::count(volumes, "in-use",
-                                      &client::VolumeRecord::state) == 0)
+    if (dry_run ||
+        std::ranges::count(volumes, "in-use", &answers::Volume::state) == 0)
       break;
     session.Sleep(Deployer::kPollInterval);
   }
   std::set<std::string> names;
-  for (const client::VolumeRecord& volume : volumes) names.insert(volume.name);
+  for (const answers::Volume& volume : volumes) names.insert(volume.name());
   for (const std::string& name : names) {
     const bool is_own = IsOwnVolume(project, name);
     session.Progress(
@@ -92,15 +93,15 @@ bool CheckOnlyServices(Session& session, const std::string& id) {
       {.target = "/v2/groups" + client::IdPath(id)});
   if (absl::IsNotFound(group.status())) return false;
   session.Check(group);
-  const auto all = session.Check(session.AskMarathon<client::AppList>(
+  const auto all = session.Check(session.AskMarathon<answers::AppList>(
       {.target = "/v2/quorate/apps" + client::IdPath(id)}));
-  for (const client::AppSummary& app : all.apps) {
-    const compose::DeployedApp* service = group->Find(app.id);
-    if (app.kind.empty() || app.id == id + wire::kFollowerSuffix ||
+  for (const answers::AppSummary& app : all.apps()) {
+    const compose::DeployedApp* service = group->Find(app.id());
+    if (app.kind().empty() || app.id() == id + wire::kFollowerSuffix ||
         (service != nullptr && !service->origin.empty()))
       continue;
     session.Fail(Printable(
-        absl::StrCat(app.id, " is not a Compose service; ",
+        absl::StrCat(app.id(), " is not a Compose service; ",
                      problems::Advice(problems::Remedy::kDeleteGroup, id),
                      " deletes it too")));
   }

@@ -12,7 +12,11 @@
 #include "core/cli/commands/client_moves.h"
 #include "core/cli/commands/host_names.h"
 #include "core/cli/commands/operations_command.h"
-#include "core/protocol/client/volumes.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/operations.pb.h"
+#include "core/protocol/answers/volumes.pb.h"
+#include "core/protocol/client/decode.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -52,7 +56,7 @@ constexpr io::Duration kReactivationWait = std::chrono::seconds(10);
 struct AgentReport {
   std::string text;
   client::AgentDrain agent;
-  std::vector<client::Operation> operations;
+  answers::List<answers::Operation> operations;
 };
 
 AgentReport CheckReport(Session& session,
@@ -61,8 +65,8 @@ AgentReport CheckReport(Session& session,
   client::AgentDrain agent = session.Check(DecodeAgentReport(body));
   agent.hostname = session.HostName(agent.hostname);
   return {*body, agent,
-          session.Check(client::DecodeText<client::OperationList>(body))
-              .operations};
+          session.Check(client::DecodeText<answers::OperationList>(body))
+              .operations()};
 }
 
 AgentReport ReportAgain(Session& session, const std::string& agent_id) {
@@ -92,17 +96,17 @@ json::Value::Object DrainBody(const DrainFlags& flags) {
 void ConfirmOutages(Session& session, const std::string& agent_id) {
   if (!session.shell().IsInteractive() || session.FindMarathon() == nullptr)
     return;
-  const auto list = session.AskMarathon<client::VolumeList>(
+  const auto list = session.AskMarathon<answers::VolumeList>(
       {.target = "/v2/quorate/volumes"});
   // The drain itself deals with a Marathon that does not answer.
   if (!list.ok()) return;
   std::set<std::string> here, elsewhere;
-  for (const client::VolumeRecord& volume : list->volumes) {
-    if (volume.state != "in-use") continue;
+  for (const answers::Volume& volume : list->volumes()) {
+    if (volume.state() != "in-use") continue;
     std::set<std::string>& apps =
-        volume.agent_id == agent_id ? here : elsewhere;
-    apps.insert(volume.apps.begin(), volume.apps.end());
-    if (!volume.app_id.empty()) apps.insert(volume.app_id);
+        volume.agent_id() == agent_id ? here : elsewhere;
+    apps.insert(volume.apps().begin(), volume.apps().end());
+    if (!volume.app_id().empty()) apps.insert(volume.app_id());
   }
   for (const std::string& app : elsewhere) here.erase(app);
   if (here.empty()) return;
@@ -137,10 +141,10 @@ std::string DrainAgent(Session& session, DrainFlags flags) {
   if (flags.kill && !flags.now && !flags.move_volumes &&
       !flags.client.mark_gone)
     ConfirmOutages(session, id);
-  const client::Operation drain = RunOnMaster(
+  const answers::Operation drain = RunOnMaster(
       session, DrainBody(flags),
       {.wait = flags.wait, .agent_id = id, .until_kills = !flags.client.wait});
-  if (drain.state == "unsupported") {
+  if (drain.state() == "unsupported") {
     session.Note(
         "not every server can take part in a stored drain, so this command "
         "runs the steps; if it is interrupted, run it again");
@@ -157,8 +161,8 @@ std::string ReactivateAgent(Session& session, const std::string& name) {
   AgentReport report =
       CheckReport(session, session.Master(ReportRequest(name)));
   bool cancelled = false;
-  for (const client::Operation& each : report.operations) {
-    if (!each.cancellable || each.step == client::kStoppingStep) continue;
+  for (const answers::Operation& each : report.operations) {
+    if (!each.cancellable() || each.step() == answers::kStoppingStep) continue;
     CancelOperation(session, each, kReactivationWait);
     cancelled = true;
   }

@@ -13,6 +13,7 @@
 #include "core/cli/commands/deployments.h"
 #include "core/definitions/compose/names.h"
 #include "core/definitions/json/object.h"
+#include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/problems/remedies.h"
 #include "core/protocol/wire/followers.h"
 
@@ -61,8 +62,6 @@ struct FollowFlags {
   bool replace_volumes = false, dry_run = false;
 };
 
-using SourceAnswer = client::Answer<client::Source>;
-
 std::string ShortCommit(const std::string& commit) {
   return Printable(commit.substr(0, 12));
 }
@@ -77,12 +76,12 @@ std::string ReadFollowFile(Session& session, const std::string& path) {
 }
 
 // The lines of the log after the first `shown`, which then counts these too.
-std::vector<std::string> NewLogLines(const client::Source& source,
+std::vector<std::string> NewLogLines(const answers::Source& source,
                                      bool is_whole, int64_t& shown) {
-  std::vector<absl::string_view> all = absl::StrSplit(source.log, '\n');
+  std::vector<absl::string_view> all = absl::StrSplit(source.log(), '\n');
   if (!is_whole) all.pop_back();
   std::vector<std::string> lines;
-  int64_t number = source.skipped_lines;
+  int64_t number = source.skipped_lines();
   for (const absl::string_view line : all) {
     if (++number > shown && !line.empty())
       lines.push_back("  " + Printable(line));
@@ -91,69 +90,72 @@ std::vector<std::string> NewLogLines(const client::Source& source,
   return lines;
 }
 
-bool IsOverruled(const client::Source& source) {
-  return source.status == "cancelled" || source.status == "rolled back";
+bool IsOverruled(const answers::Source& source) {
+  return source.status() == "cancelled" || source.status() == "rolled back";
 }
 
-std::vector<std::string> SourceLines(const client::Source& source,
+std::vector<std::string> SourceLines(const answers::Source& source,
                                      int64_t shown) {
   std::vector<std::string> lines = NewLogLines(source, true, shown);
   for (const std::string& text :
-       {source.error, source.fetch_error, source.wait_reason}) {
-    if (source.log.find(text) == std::string::npos)
+       {source.error(), source.fetch_error(), source.wait_reason()}) {
+    if (source.log().find(text) == std::string::npos)
       lines.push_back(Printable(text));
   }
-  for (const std::string& id : source.held_services)
+  for (const std::string& id : source.held_services())
     lines.push_back(Printable(absl::StrCat(
         id, " is held at its canaries until ",
         problems::Advice(problems::Remedy::kPromoteCanaries, id))));
-  lines.push_back(Printable(absl::StrCat(
-      source.id, ": ", source.status, source.commit.empty() ? "" : ", commit ",
-      ShortCommit(source.commit))));
-  if (!source.running_commit.empty() && source.running_commit != source.commit)
+  lines.push_back(
+      Printable(absl::StrCat(source.id(), ": ", source.status(),
+                             source.commit().empty() ? "" : ", commit ",
+                             ShortCommit(source.commit()))));
+  if (!source.running_commit().empty() &&
+      source.running_commit() != source.commit())
     lines.push_back("the project's version is commit " +
-                    ShortCommit(source.running_commit));
-  if (!source.waiting_commit.empty())
+                    ShortCommit(source.running_commit()));
+  if (!source.waiting_commit().empty())
     lines.push_back(absl::StrCat(
-        "commit ", ShortCommit(source.waiting_commit),
-        source.is_restored ? " is not in the cluster's backup, and" : "",
+        "commit ", ShortCommit(source.waiting_commit()),
+        source.restored() ? " is not in the cluster's backup, and" : "",
         " waits; --now deploys it at once"));
-  if (source.is_paused)
+  if (source.paused())
     lines.push_back(Printable(absl::StrCat(
         "commits are held until ",
-        problems::Advice(problems::Remedy::kStartProject, source.id))));
-  if (source.attempt > 1)
-    lines.push_back(absl::StrCat("this is attempt ", source.attempt,
+        problems::Advice(problems::Remedy::kStartProject, source.id()))));
+  if (source.attempt() > 1)
+    lines.push_back(absl::StrCat("this is attempt ", source.attempt(),
                                  " to build the commit"));
-  if (source.retries) lines.emplace_back("the cluster will try again");
+  if (source.retries()) lines.emplace_back("the cluster will try again");
   if (IsOverruled(source))
     lines.emplace_back(
         "nothing is deployed, not even new variables, until the next commit or "
         "--now");
-  if (!source.hook_url.empty())
+  if (!source.hook_url().empty())
     lines.push_back("give your Git server this webhook: " +
-                    Printable(source.hook_url));
-  if (!source.hook.empty())
+                    Printable(source.hook_url()));
+  if (!source.hook().empty())
     lines.push_back("after a push, POST to this path at any master: " +
-                    Printable(source.hook));
+                    Printable(source.hook()));
   return lines;
 }
 
 void ListSources(Session& session, const json::Value& answer) {
   Table table({{"PROJECT"}, {"STATE"}, {"COMMIT"}, {"BRANCH"}, {"REPOSITORY"}});
-  for (auto& each : client::AllAs<client::Source>(answer["sources"].items())) {
+  auto list = client::As<answers::SourceList>(answer);
+  for (answers::Source& each : *list.mutable_sources()) {
     // Scripts split the rows at spaces.
-    std::ranges::replace(each.status, ' ', '-');
-    table.Add({Printable(each.id), Printable(each.status),
-               ShortCommit(each.commit), Printable(each.branch),
-               Printable(each.repository)});
+    std::ranges::replace(*each.mutable_status(), ' ', '-');
+    table.Add({Printable(each.id()), Printable(each.status()),
+               ShortCommit(each.commit()), Printable(each.branch()),
+               Printable(each.repository())});
   }
   session.Show(answer, table.Lines());
 }
 
 // Names each change, and asks a terminal before other code would be deployed.
-void AnnounceSettings(Session& session, const client::SourceSettings& before,
-                      const client::SourceSettings& after, bool asks) {
+void AnnounceSettings(Session& session, const answers::Source& before,
+                      const answers::Source& after, bool asks) {
   const auto announce = [&](const char* name, const std::string& from,
                             const std::string& to) {
     if (from == to) return;
@@ -161,16 +163,18 @@ void AnnounceSettings(Session& session, const client::SourceSettings& before,
         "change the ", name, " from ", from.empty() ? "the default" : from,
         " to ", to.empty() ? "the default" : to)));
   };
-  announce("repository", before.repository, after.repository);
-  announce("branch", before.branch, after.branch);
-  announce("path", before.path, after.path);
-  announce("interval", absl::StrCat(before.interval_seconds, "s"),
-           absl::StrCat(after.interval_seconds, "s"));
-  if (before.variables != after.variables)
+  announce("repository", before.repository(), after.repository());
+  announce("branch", before.branch(), after.branch());
+  announce("path", before.path(), after.path());
+  announce("interval", absl::StrCat(before.interval_seconds(), "s"),
+           absl::StrCat(after.interval_seconds(), "s"));
+  if (before.variables() != after.variables())
     session.Progress("change the variables");
-  if (!before.credentials.empty() && after.credentials.empty())
-    session.Progress("stop using the secret " + Printable(before.credentials));
-  if (asks && (before.branch != after.branch || before.path != after.path))
+  if (!before.credentials().empty() && after.credentials().empty())
+    session.Progress("stop using the secret " +
+                     Printable(before.credentials()));
+  if (asks &&
+      (before.branch() != after.branch() || before.path() != after.path()))
     RequireConsent(session,
                    "Other files will be deployed, and the services that they "
                    "lack will be deleted.");
@@ -180,45 +184,47 @@ void AnnounceSettings(Session& session, const client::SourceSettings& before,
 http::Request FollowRequest(Session& session, const std::string& project,
                             const std::string& url, const FollowFlags& flags) {
   const std::string target = wire::kSourcesPath + ("/" + project);
-  const auto earlier = session.AskMarathon<client::Source>({.target = target});
+  const auto earlier = session.AskMarathon<answers::Source>({.target = target});
   if (url.empty() || !absl::IsNotFound(earlier.status()))
     session.Check(earlier);
-  const auto before = client::As<client::SourceSettings>(
-      earlier.value_or(SourceAnswer()).source);
-  client::SourceSettings after = before;
+  const answers::Source before = earlier.value_or(answers::Source());
+  answers::Source after = before;
   // Credentials are not sent to another server unasked.
-  if (!url.empty())
-    after = {.repository = url,
-             .credentials = before.repository == url ? before.credentials : "",
-             .variables = before.variables};
-  after.branch = flags.branch.value_or(after.branch);
-  after.path = flags.path.value_or(after.path);
+  if (!url.empty()) {
+    after.Clear();
+    after.set_repository(url);
+    if (before.repository() == url) after.set_credentials(before.credentials());
+    after.set_variables(before.variables());
+  }
+  if (flags.branch) after.set_branch(*flags.branch);
+  if (flags.path) after.set_path(*flags.path);
   if (flags.every)
-    after.interval_seconds =
-        io::Duration(*flags.every) / std::chrono::seconds(1);
+    after.set_interval_seconds(io::Duration(*flags.every) /
+                               std::chrono::seconds(1));
   if (flags.env_file)
-    after.variables = ReadFollowFile(session, *flags.env_file);
-  if (flags.credentials) after.credentials = project + "/git";
+    after.set_variables(ReadFollowFile(session, *flags.env_file));
+  if (flags.credentials) after.set_credentials(project + "/git");
   const std::string secret =
       flags.credentials ? ReadFollowFile(session, *flags.credentials) : "";
-  if (!before.repository.empty())
+  if (!before.repository().empty())
     AnnounceSettings(session, before, after, !flags.dry_run && !url.empty());
   if (flags.credentials && !flags.dry_run)
     session.Check(session.Master({.method = "PUT",
-                                  .target = "/secrets/" + after.credentials,
+                                  .target = "/secrets/" + after.credentials(),
                                   .body = secret}));
-  return {.method = "PUT",
-          .target = target + (flags.dry_run ? "?dryRun=true"
-                              : url.empty() ? "?keep=true"
-                                            : ""),
-          .body = marathon::ObjectText([&](marathon::ObjectWriter& out) {
-            out.PutIfSet("repository", after.repository);
-            out.PutIfSet("branch", after.branch).PutIfSet("path", after.path);
-            out.PutIfSet("credentials", after.credentials);
-            out.PutIfSet("file", after.file).Put("variables", after.variables);
-            out.Put("intervalSeconds", after.interval_seconds);
-            out.Put("hold", after.hold);
-          })};
+  return {
+      .method = "PUT",
+      .target = target + (flags.dry_run ? "?dryRun=true"
+                          : url.empty() ? "?keep=true"
+                                        : ""),
+      .body = marathon::ObjectText([&](marathon::ObjectWriter& out) {
+        out.PutIfSet("repository", after.repository());
+        out.PutIfSet("branch", after.branch()).PutIfSet("path", after.path());
+        out.PutIfSet("credentials", after.credentials());
+        out.PutIfSet("file", after.file()).Put("variables", after.variables());
+        out.Put("intervalSeconds", after.interval_seconds());
+        out.Put("hold", after.hold());
+      })};
 }
 
 http::Request RequestOfSwitch(const std::string& target,
@@ -233,40 +239,42 @@ http::Request RequestOfSwitch(const std::string& target,
 }
 
 // No value unless the project `id` follows a repository.
-std::optional<client::Source> FindFollowed(Session& session,
-                                           absl::string_view id) {
-  const auto source = session.AskMarathon<client::Source>(
+std::optional<answers::Source> FindFollowed(Session& session,
+                                            absl::string_view id) {
+  const auto source = session.AskMarathon<answers::Source>(
       {.target = absl::StrCat(wire::kSourcesPath, id)});
-  if (!source.ok() || source->repository.empty()) return std::nullopt;
+  if (!source.ok() || source->repository().empty()) return std::nullopt;
   return *source;
 }
 
 // A deployment that is no longer busy will not end by itself.
-bool IsUnderWay(const client::Source& source) {
-  return !source.is_paused &&
-         (source.state == "waiting" || follow::NeedsWork(source) ||
-          (source.is_busy &&
-           !(source.is_restored && source.operation.empty())));
+bool IsUnderWay(const answers::Source& source) {
+  return !source.paused() &&
+         (source.state() == "waiting" || follow::NeedsWork(source) ||
+          (source.busy() &&
+           !(source.restored() && source.operation().empty())));
 }
 
 // Prints the log as it grows. `shown` counts its lines.
-SourceAnswer AwaitSource(Session& session, const std::string& target,
-                         int64_t& shown) {
+answers::Source AwaitSource(Session& session, const std::string& target,
+                            int64_t& shown) {
   std::string said, attempt;
   for (io::Instant heard = session.clock().Now();;
        session.Sleep(std::chrono::milliseconds(500))) {
-    const auto answer = session.AskMarathon<client::Source>({.target = target});
+    const auto answer =
+        session.AskMarathon<answers::Source>({.target = target});
     const bool is_overdue = session.clock().Now() - heard > kFollowTimeout;
     if (absl::IsUnavailable(answer.status()) && !is_overdue) continue;
-    SourceAnswer source = session.Check(answer);
-    if (const std::string now = absl::StrCat(source.request, source.commit);
+    answers::Source source = session.Check(answer);
+    if (const std::string now = absl::StrCat(source.request(), source.commit());
         std::exchange(attempt, now) != now)
       shown = 0;
     if (!IsUnderWay(source) || is_overdue) return source;
-    const bool waits = source.state == "waiting" || !source.wait_reason.empty();
-    if (!waits || source.is_busy) heard = session.clock().Now();
+    const bool waits =
+        source.state() == "waiting" || !source.wait_reason().empty();
+    if (!waits || source.busy()) heard = session.clock().Now();
     const std::string line = Printable(
-        waits ? source.wait_reason : "deploying commit " + source.commit);
+        waits ? source.wait_reason() : "deploying commit " + source.commit());
     if (!line.empty() && std::exchange(said, line) != line)
       session.Progress(line);
     for (const std::string& each : NewLogLines(source, false, shown))
@@ -279,7 +287,7 @@ SourceAnswer AwaitSource(Session& session, const std::string& target,
 // Without an answer, the wait has ended by the time that Marathon is back.
 void AwaitOverruledPushes(Session& session, const std::string& project) {
   while (
-      FindFollowed(session, project).value_or(client::Source()).is_overruling)
+      FindFollowed(session, project).value_or(answers::Source()).overruling())
     session.Sleep(std::chrono::milliseconds(200));
 }
 
@@ -289,25 +297,26 @@ void NoteThatCommitsWait(Session& session, const std::string& project) {
 }
 
 void NoteThatCommitsResume(Session& session, const std::string& project) {
-  if (FindFollowed(session, project).value_or(client::Source()).is_paused)
+  if (FindFollowed(session, project).value_or(answers::Source()).paused())
     session.Progress("commits go on after this start");
 }
 
 void CancelCommitInBuild(Session& session, const std::string& target,
                          const std::string& project, bool dry_run,
-                         client::Answer<client::RollbackChoice>& choice) {
-  const std::string commit(choice.source["commit"].AsString());
+                         answers::RollbackChoice& choice) {
+  const std::string& commit = choice.commit();
   session.Progress(commit.empty()
                        ? "cancel the deployment that was asked for"
                        : "cancel the build of commit " + ShortCommit(commit));
   const json::Value answer = session.Check(session.Marathon(
       {.method = "POST",
        .target = absl::StrCat(
-           target, dry_run ? "?dryRun=true&" : "?", "operation=",
-           http::PercentEncode(choice.source["operation"].AsString()))}));
-  if (std::exchange(choice.obstacle, "").empty()) return;
-  choice.deployment = std::string(answer["deployment"].AsString());
-  if (!choice.deployment.empty()) return;
+           target, dry_run ? "?dryRun=true&" : "?",
+           "operation=", http::PercentEncode(choice.operation()))}));
+  if (std::exchange(*choice.mutable_obstacle(), "").empty()) return;
+  choice.set_deployment(
+      client::As<answers::RollbackChoice>(answer).deployment());
+  if (!choice.deployment().empty()) return;
   if (!dry_run) AwaitOverruledPushes(session, project);
   ExitWith(session,
            {.message = dry_run ? "dry run: nothing was changed"
@@ -356,13 +365,14 @@ void FollowRepository(Session& session) {
     return session.Show(answer, {"dry run: nothing was changed"});
   if (flags.stop)
     return session.Show(answer, {"/" + project + " is no longer followed"});
-  SourceAnswer source = session.Check(client::Decode<client::Source>(answer));
+  answers::Source source =
+      session.Check(client::Decode<answers::Source>(answer));
   const bool waits =
       request.method != "GET" && !flags.detach && IsUnderWay(source);
   int64_t shown = 0;
   if (waits) source = AwaitSource(session, target, shown);
-  session.Show(source.source, SourceLines(source, shown));
-  if (waits && ((source.state != "deployed" && source.state != "planned") ||
+  session.Show(client::SourceOf(source), SourceLines(source, shown));
+  if (waits && ((source.state() != "deployed" && source.state() != "planned") ||
                 IsOverruled(source)))
     session.Exit(Session::kFailed);
 }

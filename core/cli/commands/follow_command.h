@@ -7,7 +7,10 @@
 
 #include "core/cli/commands/session.h"
 #include "core/cli/deploy/follower.h"
-#include "core/protocol/client/projects.h"
+
+namespace quorate::answers {
+class RollbackChoice;
+}  // namespace quorate::answers
 
 namespace quorate::cli::commands {
 
@@ -17,7 +20,7 @@ void FollowRepository(Session& session);
 // unless `choice` then has more to undo.
 void CancelCommitInBuild(Session& session, const std::string& target,
                          const std::string& project, bool dry_run,
-                         client::Answer<client::RollbackChoice>& choice);
+                         answers::RollbackChoice& choice);
 
 // These take the id of a project, and do nothing unless it is followed.
 // After a rollback, waits until a new push would no longer be taken for an

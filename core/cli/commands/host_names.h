@@ -29,6 +29,14 @@ client::Answer<T> WithHostNames(Session& session,
   return named;
 }
 
+template <client::IsMessage T>
+T WithHostNames(Session& session, const T& answer) {
+  T named = session.Check(
+      client::Decode<T>(WithHostNames(session, client::SourceOf(answer))));
+  named.set_json(answer.json());
+  return named;
+}
+
 // Also gives the agents of joined hosts their version of Quorate.
 State WithHostNames(Session& session, State state);
 

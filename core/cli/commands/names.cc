@@ -11,8 +11,9 @@
 #include "core/cli/commands/service_names.h"
 #include "core/definitions/compose/cluster_state.h"
 #include "core/definitions/compose/names.h"
+#include "core/protocol/answers/apps.pb.h"
 #include "core/protocol/client/causes.h"
-#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/decode.h"
 #include "core/protocol/client/instances.h"
 #include "core/protocol/client/refusal.h"
 #include "core/protocol/problems/remedies.h"
@@ -51,9 +52,9 @@ uses it.
 )";
 
 template <typename T>
-absl::StatusOr<json::Value> SourceOf(absl::StatusOr<client::Answer<T>> answer) {
+absl::StatusOr<json::Value> SourceOf(const absl::StatusOr<T>& answer) {
   if (!answer.ok()) return answer.status();
-  return std::move(answer->source);
+  return client::SourceOf(*answer);
 }
 
 // Null if the cluster has no such framework.
@@ -107,7 +108,7 @@ absl::StatusOr<Workload> FindWorkload(Session& session,
   absl::StatusOr<json::Value> jobs = json::Value();
   if (may_be_app)
     apps =
-        ListOf<client::AppList>(session, session.FindMarathon(), kAppsTarget);
+        ListOf<answers::AppList>(session, session.FindMarathon(), kAppsTarget);
   if (may_be_job)
     jobs = ListOf<client::JobSummaryList>(session, session.FindChronos(),
                                           kJobsTarget);
@@ -196,10 +197,8 @@ Workload FindApp(Session& session, const std::string& word) {
         "this command takes an app or a pod; a job has 'mesos run', "
         "'stop', 'delete' and 'deploy'");
   }
-  const json::Value apps =
-      session
-          .Check(session.AskMarathon<client::AppList>({.target = kAppsTarget}))
-          .source;
+  const json::Value apps = client::SourceOf(session.Check(
+      session.AskMarathon<answers::AppList>({.target = kAppsTarget})));
   const auto found = FindAmong(session, word, ListWorkloads(apps, {}));
   if (!found.ok()) FailIfReplica(session, word);
   return session.Check(found);
@@ -220,9 +219,10 @@ Workload FindJob(Session& session, const std::string& word) {
 }
 
 Workload RunsOf(Session& session, Workload workload) {
-  const std::string job(workload.summary["job"].AsString());
+  const std::string job = workload.app().job();
   if (workload.is_job() || job.empty() ||
-      !workload.app().deployment_id.empty() || session.FindChronos() == nullptr)
+      !workload.app().deployment_id().empty() ||
+      session.FindChronos() == nullptr)
     return workload;
   return FindWorkload(session, kJobPrefix + job).value_or(std::move(workload));
 }
@@ -291,7 +291,7 @@ absl::StatusOr<std::vector<TaskSummary>> TasksAtFrameworks(
   json::Value apps;
   json::Value jobs;
   if (std::ranges::any_of(full_names, MayBeApp)) {
-    ASSIGN_OR_RETURN(apps, ListOf<client::AppList>(
+    ASSIGN_OR_RETURN(apps, ListOf<answers::AppList>(
                                session, session.FindMarathon(), kAppsTarget));
   }
   if (!std::ranges::all_of(full_names, MayBeApp)) {
@@ -313,7 +313,7 @@ absl::StatusOr<std::vector<TaskSummary>> TasksAtFrameworks(
 void ListNames(Session& session) {
   session.Parse({kNamesUsage});
   const auto apps =
-      ListOf<client::AppList>(session, session.FindMarathon(), kAppsTarget);
+      ListOf<answers::AppList>(session, session.FindMarathon(), kAppsTarget);
   const auto jobs = ListOf<client::JobSummaryList>(
       session, session.FindChronos(), kJobsTarget);
   std::vector<std::string> names;

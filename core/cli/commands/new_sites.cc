@@ -12,6 +12,7 @@
 #include "core/definitions/json/read.h"
 #include "core/definitions/spec/encoding.h"
 #include "core/definitions/spec/id.h"
+#include "core/protocol/answers/ingress.pb.h"
 #include "core/protocol/client/causes.h"
 
 namespace quorate::cli::commands {
@@ -59,26 +60,26 @@ NewSites::NewSites(Session& session, const std::vector<DefinitionFile>& files,
   }
   if (ids_.empty()) return;
   const auto list = session.Check(FetchList());
-  for (const client::PublicCertificate& site : list.certificates)
-    earlier_names_.insert(site.name);
+  for (const answers::Certificate& site : list.certificates())
+    earlier_names_.insert(site.name());
 }
 
-absl::StatusOr<client::Answer<client::CertificateList>> NewSites::FetchList() {
+absl::StatusOr<answers::CertificateList> NewSites::FetchList() {
   return ThroughFailover(session_, [this] {
-    return session_.AskMarathon<client::CertificateList>(
+    return session_.AskMarathon<answers::CertificateList>(
         {.target = "/v2/quorate/certificates"});
   });
 }
 
-bool NewSites::IsNewAndRedirects(const client::PublicCertificate& site) {
-  if (earlier_names_.contains(site.name)) return false;
-  return std::ranges::any_of(site.apps, [&](const std::string& app) {
+bool NewSites::IsNewAndRedirects(const answers::Certificate& site) {
+  if (earlier_names_.contains(site.name())) return false;
+  return std::ranges::any_of(site.apps(), [&](const std::string& app) {
     if (std::ranges::none_of(ids_, [&](const std::string& id) {
           return marathon::IsWithin(app, id);
         }))
       return false;
     const marathon::RunSpec spec = FetchSpecOfSite(session_, app);
-    return spec.instances > 0 && RedirectsToHttps(spec, site.name);
+    return spec.instances > 0 && RedirectsToHttps(spec, site.name());
   });
 }
 
@@ -89,22 +90,23 @@ void NewSites::AwaitCertificates(DeployResult& result, bool has_changed) {
       deadline_.value_or(session_.clock().Now() + kMaxWaitForCertificate);
   auto list = session_.Check(FetchList());
   std::set<std::string> awaited;
-  for (const client::PublicCertificate& site : list.certificates) {
-    if (!site.valid_until.empty() || !IsNewAndRedirects(site)) continue;
-    awaited.insert(site.name);
-    session_.Progress(Printable("wait for the certificate of " + site.name));
+  for (const answers::Certificate& site : list.certificates()) {
+    if (!site.valid_until().empty() || !IsNewAndRedirects(site)) continue;
+    awaited.insert(site.name());
+    session_.Progress(Printable("wait for the certificate of " + site.name()));
   }
   if (awaited.empty()) return;
   while (true) {
     std::string causes;
-    for (const client::PublicCertificate& site : list.certificates) {
-      if (site.valid_until.empty() && awaited.contains(site.name))
-        absl::StrAppend(&causes, "\n",
-                        Printable(absl::StrCat(site.name, ": ", site.problem)));
+    for (const answers::Certificate& site : list.certificates()) {
+      if (site.valid_until().empty() && awaited.contains(site.name()))
+        absl::StrAppend(
+            &causes, "\n",
+            Printable(absl::StrCat(site.name(), ": ", site.problem())));
     }
     if (causes.empty()) break;
     // Without an ACME server, waiting is of no use.
-    if (list.server.empty() || session_.clock().Now() >= deadline) {
+    if (list.server().empty() || session_.clock().Now() >= deadline) {
       result.kind = DeployResult::Kind::kFailed;
       result.codes = {client::kUnfinishedCode};
       result.message =

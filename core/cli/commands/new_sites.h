@@ -15,7 +15,11 @@
 
 #include "core/cli/commands/session.h"
 #include "core/cli/deploy/deployer.h"
-#include "core/protocol/client/certificates.h"
+
+namespace quorate::answers {
+class Certificate;
+class CertificateList;
+}  // namespace quorate::answers
 
 namespace quorate::cli::commands {
 
@@ -31,8 +35,8 @@ class NewSites {
   void AwaitCertificates(DeployResult& result, bool has_changed);
 
  private:
-  absl::StatusOr<client::Answer<client::CertificateList>> FetchList();
-  bool IsNewAndRedirects(const client::PublicCertificate& site);
+  absl::StatusOr<answers::CertificateList> FetchList();
+  bool IsNewAndRedirects(const answers::Certificate& site);
 
   Session& session_;
   std::optional<io::Instant> deadline_;  // From --wait.

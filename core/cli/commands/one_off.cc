@@ -18,7 +18,7 @@
 #include "core/definitions/spec/lost_hosts.h"
 #include "core/definitions/spec/one_off.h"
 #include "core/definitions/spec/service_policies.h"
-#include "core/protocol/client/projects.h"
+#include "core/protocol/answers/apps.pb.h"
 #include "core/protocol/problems/remedies.h"
 
 namespace quorate::cli::commands {
@@ -90,11 +90,12 @@ marathon::Service OneOff::FromCluster(const std::string& name) {
 void OneOff::CheckNeighbours(const marathon::Service& service,
                              bool has_command) {
   const auto all = session_.Check(
-      session_.AskMarathon<client::AppList>({.target = "/v2/quorate/apps"}));
+      session_.AskMarathon<answers::AppList>({.target = "/v2/quorate/apps"}));
   const auto is_up = [&](const std::string& id) {
-    return std::ranges::any_of(all.apps, [&](const client::AppSummary& app) {
-      return app.id == id &&
-             (app.status == "Completed" ? id != service.id : app.instances > 0);
+    return std::ranges::any_of(all.apps(), [&](const answers::AppSummary& app) {
+      return app.id() == id &&
+             (app.status() == "Completed" ? id != service.id
+                                          : app.instances() > 0);
     });
   };
   for (const std::string& id : service.dependencies) {

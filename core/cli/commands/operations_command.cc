@@ -8,6 +8,10 @@
 #include "core/base/json/copy.h"
 #include "core/base/text/table.h"
 #include "core/cli/commands/host_names.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/operations.pb.h"
+#include "core/protocol/api/json.h"
 #include "core/protocol/client/causes.h"
 #include "core/protocol/client/refusal.h"
 #include "core/protocol/problems/remedies.h"
@@ -50,15 +54,15 @@ bool RunsOnMaster(const std::string& id) {
   return id.starts_with("drain-") || id.starts_with("leave-");
 }
 
-client::Operation ReadOperation(Session& session, const std::string& id,
-                                const std::string& agent_id = "") {
+answers::Operation ReadOperation(Session& session, const std::string& id,
+                                 const std::string& agent_id = "") {
   const std::string query = absl::StrCat(
       "?operation=", http::PercentEncode(id),
       agent_id.empty() ? "" : "&agent_id=", http::PercentEncode(agent_id));
   const auto list = ThroughFailover(session, [&] {
-    return RunsOnMaster(id) ? session.AskMaster<client::OperationList>(
+    return RunsOnMaster(id) ? session.AskMaster<answers::OperationList>(
                                   {.target = kMasterOperations + query})
-                            : session.AskMarathon<client::OperationList>(
+                            : session.AskMarathon<answers::OperationList>(
                                   {.target = kMarathonOperations + query});
   });
   if (!list.ok()) {
@@ -66,57 +70,56 @@ client::Operation ReadOperation(Session& session, const std::string& id,
         .Fail(absl::StrCat("cannot follow ", Printable(id),
                            ", which may go on: ", list.status().message()));
   }
-  if (list->operations.empty())
+  if (list->operations().empty())
     session.Because({client::kNotFoundCode})
         .Fail(absl::StrCat("there is no operation '", Printable(id),
                            "'; see 'mesos operations'"));
-  client::Operation operation = list->operations.front();
-  if (!agent_id.empty() && operation.step == client::kStoppingStep) {
-    operation.waiting.clear();
+  answers::Operation operation = list->operations(0);
+  if (!agent_id.empty() && operation.step() == answers::kStoppingStep) {
+    operation.clear_waiting();
     const auto report = WithHostNames(
-        session,
-        session.Check(client::Decode<client::DrainReport>(list->source)));
+        session, session.Check(client::Decode<client::DrainReport>(
+                     client::SourceOf(*list))));
     for (const client::AgentDrain& agent : report.agents) {
-      if (agent.state == "DRAINING") operation.waiting = {ProgressLine(agent)};
+      if (agent.state == "DRAINING")
+        *operation.mutable_waiting() =
+            answers::Strings(std::vector{ProgressLine(agent)});
     }
   }
   return operation;
 }
 
 [[noreturn]] void FailAsUnfinished(Session& session,
-                                   const client::Operation& operation) {
-  std::string text = Printable(
-      absl::StrCat(operation.id, " goes on, and is still ", operation.step));
-  for (const std::string& line : operation.waiting)
+                                   const answers::Operation& operation) {
+  std::string text = Printable(absl::StrCat(
+      operation.id(), " goes on, and is still ", operation.step()));
+  for (const std::string& line : operation.waiting())
     absl::StrAppend(&text, "\n  ", Printable(line));
-  const std::string id = Printable(operation.id);
+  const std::string id = Printable(operation.id());
   absl::StrAppend(
       &text, "\nUse ", problems::Advice(problems::Remedy::kFollowOperation, id),
-      problems::AdviceUnless({.too_late = !operation.cancellable}, ", or $",
+      problems::AdviceUnless({.too_late = !operation.cancellable()}, ", or $",
                              problems::Remedy::kCancelOperation, id),
       ".");
   session.Because({client::kUnfinishedCode}).Fail(text, Session::kFailed);
 }
 
-json::Value OperationJson(const client::Operation& operation) {
-  std::string text;
-  json::JsonWriter writer(&text);
-  operation.Write(writer);
-  return json::Parse(text).value();
+json::Value OperationJson(const answers::Operation& operation) {
+  return json::Parse(api::AnswerToJson(operation)).value();
 }
 
 std::vector<std::string> OperationLines(
-    const std::vector<client::Operation>& all) {
+    const std::vector<answers::Operation>& all) {
   if (all.empty()) return {"There are no operations."};
   Table table({{"ID"}, {"KIND"}, {"OF"}, {"STARTED (UTC)"}, {"STATE"}});
-  for (const client::Operation& each : all) {
-    const std::string detail = each.ended()           ? each.error
-                               : each.waiting.empty() ? each.step
-                                                      : each.waiting.front();
+  for (const answers::Operation& each : all) {
+    const std::string detail = HasEnded(each)           ? each.error()
+                               : each.waiting().empty() ? each.step()
+                                                        : each.waiting(0);
     std::vector<std::string> row = {
-        each.id, each.kind, each.subject,
-        each.started.substr(0, each.started.rfind(':')),
-        absl::StrCat(each.state, detail.empty() ? "" : ": ", detail)};
+        each.id(), each.kind(), each.subject(),
+        each.started().substr(0, each.started().rfind(':')),
+        absl::StrCat(each.state(), detail.empty() ? "" : ": ", detail)};
     for (std::string& cell : row) cell = Printable(cell);
     table.Add(std::move(row));
   }
@@ -124,31 +127,33 @@ std::vector<std::string> OperationLines(
 }
 
 void ListOperations(Session& session, bool with_old) {
-  std::vector<client::Operation> all;
+  std::vector<answers::Operation> all;
   absl::Status missing;
   const auto add = [&](const auto& list) {
     if (list.ok())
-      all.insert(all.end(), list->operations.begin(), list->operations.end());
+      all.insert(all.end(), list->operations().begin(),
+                 list->operations().end());
     // The original Marathon has none.
     if (!absl::IsNotFound(list.status())) missing.Update(list.status());
   };
   if (session.HasMaster())
-    add(session.AskMaster<client::OperationList>(
+    add(session.AskMaster<answers::OperationList>(
         {.target = kMasterOperations}));
   if (session.FindMarathon() != nullptr) {
-    add(session.AskMarathon<client::OperationList>(
+    add(session.AskMarathon<answers::OperationList>(
         {.target = kMarathonOperations}));
   } else {
     missing.Update(session.search_error());
   }
   if (!missing.ok() && all.empty()) session.FailWith(missing);
-  std::ranges::stable_sort(all, {}, &client::Operation::started);
-  auto ended = std::ranges::count_if(all, &client::Operation::ended);
-  std::erase_if(all, [&](const client::Operation& each) {
-    return !with_old && each.ended() && ended-- > kListedEnded;
+  std::ranges::stable_sort(all, {}, &answers::Operation::started);
+  auto ended = std::ranges::count_if(
+      all, [](const auto& each) { return HasEnded(each); });
+  std::erase_if(all, [&](const answers::Operation& each) {
+    return !with_old && HasEnded(each) && ended-- > kListedEnded;
   });
   json::Value::Array items;
-  for (const client::Operation& each : all)
+  for (const answers::Operation& each : all)
     items.push_back(OperationJson(each));
   session.Show(json::Value(json::Value::Object{
                    {"operations", json::Value(std::move(items))}}),
@@ -160,25 +165,26 @@ void ListOperations(Session& session, bool with_old) {
 
 }  // namespace
 
-client::Operation FollowOperation(Session& session, const std::string& id,
-                                  const Following& how) {
+answers::Operation FollowOperation(Session& session, const std::string& id,
+                                   const Following& how) {
   std::optional<io::Instant> deadline;
   for (std::vector<std::string> shown;; session.Sleep(kOperationPoll)) {
-    client::Operation operation = ReadOperation(session, id, how.agent_id);
-    const bool kills = operation.step == client::kStoppingStep;
-    const bool returns = operation.ended() || (how.until_kills && kills);
-    std::vector<std::string> lines = operation.notes;
+    answers::Operation operation = ReadOperation(session, id, how.agent_id);
+    const bool kills = operation.step() == answers::kStoppingStep;
+    const bool returns = HasEnded(operation) || (how.until_kills && kills);
+    std::vector<std::string> lines = answers::ToVector(operation.notes());
     if (!returns)
-      lines.insert(lines.end(), operation.waiting.begin(),
-                   operation.waiting.end());
+      lines.insert(lines.end(), operation.waiting().begin(),
+                   operation.waiting().end());
     for (const std::string& line : lines) {
       if (std::ranges::count(shown, line) == 0)
         session.Progress(Printable(line));
     }
     shown = std::move(lines);
     if (returns) return operation;
-    if (!how.wait || (how.waits_for_moves && (operation.waiting.empty() ||
-                                              kills || !operation.cancellable)))
+    if (!how.wait ||
+        (how.waits_for_moves &&
+         (operation.waiting().empty() || kills || !operation.cancellable())))
       continue;
     if (!deadline) deadline = session.clock().Now() + *how.wait;
     if (session.clock().Now() >= *deadline)
@@ -186,8 +192,8 @@ client::Operation FollowOperation(Session& session, const std::string& id,
   }
 }
 
-client::Operation RunOnMaster(Session& session, json::Value::Object body,
-                              const Following& how) {
+answers::Operation RunOnMaster(Session& session, json::Value::Object body,
+                               const Following& how) {
   const bool leaves = body.contains("leave");
   const http::Request request{
       .method = "POST",
@@ -195,59 +201,63 @@ client::Operation RunOnMaster(Session& session, json::Value::Object body,
       .headers = {{"Content-Type", "application/json"}},
       .body = json::ToText(json::Value(std::move(body)))};
   const auto started = ThroughFailover(
-      session, [&] { return session.AskMaster<client::Operation>(request); });
+      session, [&] { return session.AskMaster<answers::Operation>(request); });
   const int status = client::HttpStatusOf(started.status());
-  // An earlier request has removed the host since the caller saw it listed.
-  if (status == 404 && leaves) return {.state = "succeeded"};
-  if (status == 501) {
-    return {.state = "unsupported",
-            .error = std::string(started.status().message())};
+  // With 404, an earlier request has removed the host since the caller saw it
+  // listed.
+  if ((status == 404 && leaves) || status == 501) {
+    answers::Operation ended;
+    ended.set_state(status == 404 ? "succeeded" : "unsupported");
+    if (status == 501) ended.set_error(std::string(started.status().message()));
+    return ended;
   }
-  return FollowOperation(session, session.Check(started).id, how);
+  return FollowOperation(session, session.Check(started).id(), how);
 }
 
-void RequireNoneLeftDown(Session& session, const client::Operation& operation) {
-  if (!operation.left_down.empty()) {
+void RequireNoneLeftDown(Session& session,
+                         const answers::Operation& operation) {
+  if (!operation.left_down().empty()) {
     session.Because({client::kNoRoomCode})
         .Fail(Printable(absl::StrCat(
-                  operation.subject,
+                  operation.subject(),
                   " is drained, but a service is down for lack of room; add "
                   "a host",
                   problems::AdviceUnless({}, ", or run $",
                                          problems::Remedy::kReactivateHost,
-                                         operation.subject))),
+                                         operation.subject()))),
               Session::kFailed);
   }
 }
 
-void RequireNoFailure(Session& session, const client::Operation& operation) {
-  if (!operation.ended() || operation.state == "succeeded") return;
-  if (operation.state == "cancelled") session.Because({client::kCancelledCode});
-  session.Because(operation.codes)
-      .Fail(Printable(operation.error.empty()
-                          ? absl::StrCat(operation.id, " has ended as ",
-                                         operation.state)
-                          : operation.error),
-            operation.state == "failed" ? Session::kFailed : Session::kError);
+void RequireNoFailure(Session& session, const answers::Operation& operation) {
+  if (!HasEnded(operation) || operation.state() == "succeeded") return;
+  if (operation.state() == "cancelled")
+    session.Because({client::kCancelledCode});
+  session.Because(answers::ToVector(operation.codes()))
+      .Fail(Printable(operation.error().empty()
+                          ? absl::StrCat(operation.id(), " has ended as ",
+                                         operation.state())
+                          : operation.error()),
+            operation.state() == "failed" ? Session::kFailed : Session::kError);
 }
 
-client::Operation CancelOperation(Session& session,
-                                  const client::Operation& operation,
-                                  io::Duration wait) {
-  const std::string query = "?operation=" + http::PercentEncode(operation.id);
+answers::Operation CancelOperation(Session& session,
+                                   const answers::Operation& operation,
+                                   io::Duration wait) {
+  const std::string query = "?operation=" + http::PercentEncode(operation.id());
   session.Check(ThroughFailover(session, [&] {
-    if (RunsOnMaster(operation.id))
+    if (RunsOnMaster(operation.id()))
       return session.MasterJson(
           {.method = "DELETE", .target = kMasterOperations + query});
-    return session.Marathon(
-        {.method = "DELETE",
-         .target =
-             kMarathonOperations + client::IdPath(operation.subject) + query});
+    return session.Marathon({.method = "DELETE",
+                             .target = kMarathonOperations +
+                                       client::IdPath(operation.subject()) +
+                                       query});
   }));
   for (const io::Instant deadline = session.clock().Now() + wait;;
        session.Sleep(kOperationPoll)) {
-    client::Operation now = ReadOperation(session, operation.id);
-    if (now.ended() || session.clock().Now() >= deadline) return now;
+    answers::Operation now = ReadOperation(session, operation.id());
+    if (HasEnded(now) || session.clock().Now() >= deadline) return now;
   }
 }
 
@@ -265,7 +275,7 @@ void ManageOperations(Session& session) {
   if (words[0] != "follow" && words[0] != "cancel")
     session.FailUsage("the verb must be follow or cancel");
   if (words.size() == 1) session.FailUsage("ID is missing");
-  client::Operation operation;
+  answers::Operation operation;
   if (words[0] == "follow") {
     operation = FollowOperation(session, words[1],
                                 {.wait = wait, .waits_for_moves = false});
@@ -274,8 +284,8 @@ void ManageOperations(Session& session) {
   } else {
     operation = CancelOperation(session, ReadOperation(session, words[1]),
                                 wait.value_or(kCancelWait));
-    if (!operation.ended()) FailAsUnfinished(session, operation);
-    if (operation.state != "cancelled") RequireNoFailure(session, operation);
+    if (!HasEnded(operation)) FailAsUnfinished(session, operation);
+    if (operation.state() != "cancelled") RequireNoFailure(session, operation);
   }
   session.Show(OperationJson(operation), OperationLines({operation}));
 }

@@ -8,7 +8,7 @@
 
 #include "core/cli/commands/session.h"
 #include "core/cli/drain/drain_client.h"
-#include "core/protocol/client/operations.h"
+#include "core/protocol/answers/operations.pb.h"
 
 namespace quorate::cli::commands {
 
@@ -39,19 +39,19 @@ struct Following {
 };
 
 // Prints the progress, and returns the operation when it has ended.
-client::Operation FollowOperation(Session& session, const std::string& id,
-                                  const Following& how);
+answers::Operation FollowOperation(Session& session, const std::string& id,
+                                   const Following& how);
 // Starts a drain or a host's removal, and follows it.
-client::Operation RunOnMaster(Session& session, json::Value::Object body,
-                              const Following& how);
+answers::Operation RunOnMaster(Session& session, json::Value::Object body,
+                               const Following& how);
 // Fails with the error of one that has ended without success.
-void RequireNoFailure(Session& session, const client::Operation& operation);
+void RequireNoFailure(Session& session, const answers::Operation& operation);
 // Exits with kFailed after a drain that has left a service without an instance.
-void RequireNoneLeftDown(Session& session, const client::Operation& operation);
+void RequireNoneLeftDown(Session& session, const answers::Operation& operation);
 // Returns when the cancellation is complete, or has had to wait for `wait`.
-client::Operation CancelOperation(Session& session,
-                                  const client::Operation& operation,
-                                  io::Duration wait);
+answers::Operation CancelOperation(Session& session,
+                                   const answers::Operation& operation,
+                                   io::Duration wait);
 
 }  // namespace quorate::cli::commands
 

@@ -8,7 +8,7 @@
 
 #include "core/cli/commands/session.h"
 #include "core/cli/deploy/deployer.h"
-#include "core/protocol/client/projects.h"
+#include "core/protocol/answers/projects.pb.h"
 
 namespace quorate::cli::commands {
 
@@ -17,16 +17,16 @@ void ShowProjectFiles(Session& session);
 void StartProject(Session& session);
 
 // NotFound unless `word` names a project that the user may read.
-absl::StatusOr<client::Project> FindProject(Session& session,
-                                            const std::string& word,
-                                            const char* query = "");
+absl::StatusOr<answers::Project> FindProject(Session& session,
+                                             const std::string& word,
+                                             const char* query = "");
 
 // The project that `word` names, after the search for an app or a job has ended
 // with `error`. Fails with that error if there is none.
-client::Project FindProjectInstead(Session& session, const std::string& word,
-                                   const absl::Status& error);
+answers::Project FindProjectInstead(Session& session, const std::string& word,
+                                    const absl::Status& error);
 
-void ShowProjectHistory(Session& session, const client::Project& project);
+void ShowProjectHistory(Session& session, const answers::Project& project);
 
 // Follows the deployment of these services of one project. Waits until Chronos
 // has the project's jobs, and lists them. Returns what is in the way, or "".
@@ -35,7 +35,7 @@ std::string AwaitProjectJobs(Session& session,
 
 // `verb` is "stop", "start" or "restart".
 [[noreturn]] void SwitchProject(Session& session,
-                                const client::Project& project,
+                                const answers::Project& project,
                                 const char* verb, const DeployOptions& options);
 
 }  // namespace quorate::cli::commands

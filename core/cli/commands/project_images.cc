@@ -11,7 +11,9 @@
 #include "core/cli/commands/image_upload.h"
 #include "core/definitions/compose/builders.h"
 #include "core/definitions/compose/names.h"
-#include "core/protocol/client/projects.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/wire/built_images.h"
 #include "io/status_macros.h"
 
@@ -231,12 +233,12 @@ absl::StatusOr<std::string> ProjectImages::FindDeployed(
   const std::string group = GroupOfRepository(repository);
   for (const compose::DeployedApp& app : options_.cluster.project.apps) {
     if (!app.image.starts_with(repository + "@")) continue;
-    ASSIGN_OR_RETURN(
-        const json::Value stored,
-        session_.Marathon({.target = absl::StrCat(client::ProjectList::kPath,
-                                                  group, "?embed=origins")}));
-    if (stored["projects"][size_t{0}]["origins"][app.id]["sources"]
-                .AsString() ==
+    ASSIGN_OR_RETURN(const auto stored,
+                     session_.AskMarathon<answers::ProjectList>(
+                         {.target = absl::StrCat(answers::kProjectsPath, group,
+                                                 "?embed=origins")}));
+    if (!stored.projects().empty() &&
+        answers::ToMap(stored.projects(0).origins())[app.id].sources() ==
             fingerprint + app.image.substr(repository.size()) &&
         !CurrentDigestOf(session_, group, app.image).empty())
       return app.image;

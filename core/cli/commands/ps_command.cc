@@ -20,9 +20,12 @@
 #include "core/definitions/spec/id.h"
 #include "core/definitions/spec/networking.h"
 #include "core/definitions/spec/version.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/client/causes.h"
+#include "core/protocol/client/decode.h"
 #include "core/protocol/client/instances.h"
-#include "core/protocol/client/projects.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -94,19 +97,18 @@ class RunningDefinitions {
   // A job runs as in the last version of its project that has worked. No value
   // if it has none.
   std::optional<json::Value> OfJob() {
-    const auto list = session_.Check(session_.AskMarathon<client::ProjectList>(
-        {.target = absl::StrCat(client::ProjectList::kPath,
+    const auto list = session_.Check(session_.AskMarathon<answers::ProjectList>(
+        {.target = absl::StrCat(answers::kProjectsPath,
                                 client::IdPath(marathon::ParentId(id_)),
                                 "?embed=definitions")}));
-    for (const client::Project& project : list.projects) {
-      const auto& jobs = project.source["jobs"].items();
-      const auto job = std::ranges::find_if(jobs, [&](const json::Value& each) {
-        return each["service"].AsString() == id_;
-      });
-      if (job == jobs.end()) continue;
-      for (const client::ProjectVersion& version : project.versions) {
-        if (version.number != (*job)["version"].AsInt()) continue;
-        for (const json::Value& each : version.source["definitions"].items()) {
+    for (const answers::Project& project : list.projects()) {
+      const auto job =
+          std::ranges::find(project.jobs(), id_, &answers::ProjectJob::service);
+      if (job == project.jobs().end()) continue;
+      for (const answers::ProjectVersion& version : project.versions()) {
+        if (version.version() != job->version()) continue;
+        for (const std::string& text : version.definitions()) {
+          json::Value each = session_.Check(json::Parse(text));
           if (each["id"].AsString() == id_) return each;
         }
       }
@@ -130,7 +132,7 @@ absl::string_view ImageNameOf(const json::Value& definition) {
 }
 
 void AddContainerRows(Session& session, const json::Value& app,
-                      const client::AppSummary& summary,
+                      const answers::AppSummary& summary,
                       const std::optional<Replica>& replica, Table& table) {
   marathon::Problems problems;
   const marathon::Service service = marathon::DecodeService(
@@ -140,8 +142,7 @@ void AddContainerRows(Session& session, const json::Value& app,
                        const json::Value& definition) {
     if (ContainerTimeOf(definition) != ContainerTimeOf(app)) {
       status += ", outdated";
-    } else if (summary.canary &&
-               std::ranges::count(summary.canary->task_ids, task.id) > 0) {
+    } else if (std::ranges::count(summary.canary().task_ids(), task.id) > 0) {
       status += ", canary";
     }
     const absl::string_view image = ImageNameOf(definition);
@@ -154,9 +155,9 @@ void AddContainerRows(Session& session, const json::Value& app,
   RunningDefinitions definitions(session, app);
   const auto list = client::As<client::AppTaskList>(app);
   for (const client::AppTask& task : list.tasks) {
-    if (replica && task.id != replica->task_id) continue;
+    if (replica && task.id != replica->status.task_id()) continue;
     add(task,
-        std::ranges::count(summary.suspected_task_ids, task.id) > 0
+        std::ranges::count(summary.suspected_task_ids(), task.id) > 0
             ? "host is silent"
             : ContainerStatus(task, session.clock().WallNow()),
         task.version.empty() ? app : definitions.OfTask(task));
@@ -165,7 +166,7 @@ void AddContainerRows(Session& session, const json::Value& app,
   const bool is_job = service.instances > 0 && !service.schedule.cron.empty();
   add({},
       service.instances == 0 ? "stopped"
-                             : absl::AsciiStrToLower(summary.status),
+                             : absl::AsciiStrToLower(summary.status()),
       is_job ? definitions.OfJob().value_or(app) : app);
 }
 
@@ -187,7 +188,7 @@ void ShowContainers(Session& session) {
   const std::string id = marathon::ResolveId(
       word.find('/') == word.npos ? compose::IdSegment(word) : word);
   const auto summaries = session.Check(
-      session.AskMarathon<client::AppList>({.target = "/v2/quorate/apps"}));
+      session.AskMarathon<answers::AppList>({.target = "/v2/quorate/apps"}));
   const json::Value answer = session.Check(session.Marathon(
       {.target = "/v2/apps?embed=apps.tasks&id=" + http::PercentEncode(id)}));
   Table table(
@@ -195,9 +196,10 @@ void ShowContainers(Session& session) {
   json::Value::Array shown;
   for (const json::Value& app : answer["apps"].items()) {
     const auto summary =
-        std::ranges::find(summaries.apps, std::string(app["id"].AsString()),
-                          &client::AppSummary::id);
-    if (summary == summaries.apps.end() || !marathon::IsWithin(summary->id, id))
+        std::ranges::find(summaries.apps(), std::string(app["id"].AsString()),
+                          &answers::AppSummary::id);
+    if (summary == summaries.apps().end() ||
+        !marathon::IsWithin(summary->id(), id))
       continue;
     AddContainerRows(session, app, *summary, replica, table);
     shown.push_back(app);

@@ -9,6 +9,7 @@
 #include "core/cli/commands/host_names.h"
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/drain/rebalance.h"
+#include "core/protocol/answers/operations.pb.h"
 #include "core/protocol/client/framework_client.h"
 #include "core/protocol/client/refusal.h"
 
@@ -30,12 +31,13 @@ the command is interrupted; see 'mesos operations'.
 )";
 
 // A new leader refuses with 422 until the master has listed the agents to it.
-absl::StatusOr<client::Answer<client::RebalancePlan>> RequestPlan(
-    Session& session, const std::string& path, bool dry_run) {
+absl::StatusOr<answers::RebalancePlan> RequestPlan(Session& session,
+                                                   const std::string& path,
+                                                   bool dry_run) {
   constexpr io::Duration kMaxWaitForAgents = std::chrono::seconds(30);
   const io::Instant deadline = session.clock().Now() + kMaxWaitForAgents;
   for (;; session.Sleep(DrainClient::kPollInterval)) {
-    auto answer = session.AskMarathon<client::RebalancePlan>(
+    auto answer = session.AskMarathon<answers::RebalancePlan>(
         {.method = "POST",
          .target = absl::StrCat("/v2/quorate/rebalance", path,
                                 dry_run ? "?dryRun=true" : ""),
@@ -61,21 +63,22 @@ void Rebalance(Session& session) {
   const std::string path = words.empty() ? "" : client::IdPath(words.front());
   if (cancel) {
     const auto answer =
-        session.Check(session.AskMarathon<client::CancelledMoves>(
+        session.Check(session.AskMarathon<answers::CancelledMoves>(
             {.method = "DELETE", .target = "/v2/quorate/rebalance" + path}));
-    return session.Show(answer.source, {absl::StrCat("cancelled moves: ",
-                                                     answer.cancelled.size())});
+    return session.Show(
+        client::SourceOf(answer),
+        {absl::StrCat("cancelled moves: ", answer.cancelled().size())});
   }
   const auto plan = WithHostNames(
       session, session.Check(RequestPlan(session, path, dry_run)));
-  if (dry_run || plan.apps.empty())
-    return session.Show(plan.source, RebalanceLines(plan));
+  if (dry_run || plan.apps().empty())
+    return session.Show(client::SourceOf(plan), RebalanceLines(plan));
   for (const std::string& line : RebalanceLines(plan)) session.Progress(line);
-  const std::string id(plan.source["operation"].AsString());
+  const std::string& id = plan.operation();
   RequireNoFailure(
       session,
       FollowOperation(session, id, {.wait = wait, .waits_for_moves = false}));
-  session.Show(plan.source, {"The instances are spread evenly."});
+  session.Show(client::SourceOf(plan), {"The instances are spread evenly."});
 }
 
 }  // namespace quorate::cli::commands

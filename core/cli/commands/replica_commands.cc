@@ -11,9 +11,9 @@
 #include "absl/strings/str_join.h"
 #include "core/base/text/table.h"
 #include "core/cli/commands/names.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/causes.h"
 #include "core/protocol/client/framework_client.h"
-#include "core/protocol/client/replicas.h"
 #include "core/protocol/problems/remedies.h"
 
 namespace quorate::cli::commands {
@@ -47,9 +47,9 @@ std::string ReplicasPath(const std::string& id) {
 }
 
 // Marathon calls a replica healthy that only runs.
-std::string ReplicaStateText(const client::AppReplica& replica) {
-  return replica.state == "healthy" && replica.unchecked ? "running"
-                                                         : replica.state;
+std::string ReplicaStateText(const answers::Replica& replica) {
+  return replica.state() == "healthy" && replica.unchecked() ? "running"
+                                                             : replica.state();
 }
 
 // `former` is the id of a task that does not count.
@@ -68,21 +68,21 @@ void AwaitHealthyReplica(Session& session, const std::string& id,
     const auto list = session.Check(std::move(answer));
     answered = session.clock().Now();
     const auto replica =
-        std::ranges::find(list.replicas, name, &client::AppReplica::name);
-    if (replica == list.replicas.end())
+        std::ranges::find(list.replicas(), name, &answers::Replica::name);
+    if (replica == list.replicas().end())
       session.Because({client::kSupersededCode})
           .Fail(Printable(name + " was scaled away meanwhile"),
                 Session::kFailed);
-    if (replica->state == "healthy" && replica->task_id != former) {
+    if (replica->state() == "healthy" && replica->task_id() != former) {
       return session.Show(
-          list.source,
+          client::SourceOf(list),
           {Printable(absl::StrCat(name, " is ", ReplicaStateText(*replica),
-                                  " on ", session.HostName(replica->host)))});
+                                  " on ", session.HostName(replica->host())))});
     }
     if (limit && answered - start >= *limit)
       session.Because({client::kUnfinishedCode})
           .Fail(Printable(name + " is not up again yet"), Session::kFailed);
-    if (std::exchange(shown, list.reason) != list.reason)
+    if (std::exchange(shown, list.reason()) != list.reason())
       session.Progress(Printable(shown));
   }
 }
@@ -94,33 +94,33 @@ void ShowReplicas(Session& session) {
   const auto list = session.Check(FetchReplicas(
       session, FindApp(session, ServiceIfReplica(session, words.front())).id));
   Table table({{"REPLICA"}, {"HOST"}, {"STATE"}, {"ROLE"}, {"VOLUMES"}});
-  for (const client::AppReplica& each : list.replicas) {
-    table.Add({each.name, session.HostName(each.host), ReplicaStateText(each),
-               each.primary ? "primary" : "",
-               absl::StrJoin(each.volumes, ",")});
+  for (const answers::Replica& each : list.replicas()) {
+    table.Add({each.name(), session.HostName(each.host()),
+               ReplicaStateText(each), each.primary() ? "primary" : "",
+               absl::StrJoin(each.volumes(), ",")});
   }
   std::vector<std::string> lines = table.Lines();
-  if (list.replicas.empty())
+  if (list.replicas().empty())
     lines = {"It has no numbered replicas; 'mesos show' lists its tasks."};
-  if (!list.reason.empty()) lines.push_back(Printable(list.reason));
-  session.Show(list.source, lines);
+  if (!list.reason().empty()) lines.push_back(Printable(list.reason()));
+  session.Show(client::SourceOf(list), lines);
 }
 
 void RestartReplica(Session& session, const Replica& replica,
                     const DeployOptions& options) {
-  if (replica.task_id.empty())
+  if (replica.status.task_id().empty())
     session.Because({client::kNotRunningCode})
         .Fail(Printable(absl::StrCat(
-            replica.name, " has no task; ",
+            replica.status.name(), " has no task; ",
             problems::Advice(problems::Remedy::kExplainApp, replica.service),
             " tells why")));
   const auto list = session.Check(FetchReplicas(session, replica.service));
-  for (const client::AppReplica& other : list.replicas) {
-    if (options.force || other.name == replica.name ||
-        other.state == "healthy" || replica.state != "healthy")
+  for (const answers::Replica& other : list.replicas()) {
+    if (options.force || other.name() == replica.status.name() ||
+        other.state() == "healthy" || replica.status.state() != "healthy")
       continue;
     session.Because({client::kNotRunningCode})
-        .Fail(Printable(absl::StrCat(other.name, " is ", other.state,
+        .Fail(Printable(absl::StrCat(other.name(), " is ", other.state(),
                                      "; wait for it, or add --force")));
   }
   // Marathon refuses a restart after which the service could not start again.
@@ -133,21 +133,21 @@ void RestartReplica(Session& session, const Replica& replica,
     session.Because({client::kLockedCode})
         .Fail(Printable(replica.service) +
               " is being deployed; wait for that, or add --force");
-  const std::string line = Printable(
-      absl::StrCat(replica.name, replica.primary ? ", the primary," : "",
-                   options.dry_run ? " would restart" : " restarts"));
+  const std::string line = Printable(absl::StrCat(
+      replica.status.name(), replica.status.primary() ? ", the primary," : "",
+      options.dry_run ? " would restart" : " restarts"));
   if (!options.dry_run) {
     session.Check(session.Marathon(
         {.method = "DELETE",
-         .target =
-             absl::StrCat("/v2/apps", client::IdPath(replica.service),
-                          "/tasks/", http::PercentEncode(replica.task_id))}));
+         .target = absl::StrCat(
+             "/v2/apps", client::IdPath(replica.service), "/tasks/",
+             http::PercentEncode(replica.status.task_id()))}));
   }
   if (options.dry_run || options.detach)
-    return session.Show(list.source, {line});
+    return session.Show(client::SourceOf(list), {line});
   session.Progress(line);
-  AwaitHealthyReplica(session, replica.service, replica.name, replica.task_id,
-                      options.wait);
+  AwaitHealthyReplica(session, replica.service, replica.status.name(),
+                      replica.status.task_id(), options.wait);
 }
 
 void ReplaceReplica(Session& session) {
@@ -166,7 +166,7 @@ void ReplaceReplica(Session& session) {
         "lists "
         "them");
   const std::string id = FindApp(session, word.substr(0, dash)).id;
-  const auto answer = session.Check(session.AskMarathon<client::AppReplicaList>(
+  const auto answer = session.Check(session.AskMarathon<answers::ReplicaList>(
       {.method = "POST",
        .target = absl::StrCat(ReplicasPath(id), "::replace?index=", index,
                               force ? "&force=true" : "",
@@ -174,7 +174,7 @@ void ReplaceReplica(Session& session) {
   const std::string name = absl::StrCat(id, "-", index);
   const std::string line = Printable(absl::StrCat(
       name, dry_run ? " would start" : " starts", " anew with empty volumes"));
-  if (detach || dry_run) return session.Show(answer.source, {line});
+  if (detach || dry_run) return session.Show(client::SourceOf(answer), {line});
   session.Progress(line);
   AwaitHealthyReplica(session, id, name);
 }

@@ -6,7 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/protocol/client/projects.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/projects.pb.h"
+#include "core/protocol/client/decode.h"
 #include "core/protocol/client/refusal.h"
 #include "core/protocol/client/secret_references.h"
 #include "core/security/auth/secret_name.h"
@@ -124,20 +126,20 @@ class SecretUserSearch {
 
   // A rollback needs the secrets of the version to which it returns.
   void SearchProjects() {
-    const auto list = session_.AskMarathon<client::ProjectList>(
-        {.target = client::ProjectList::kPath});
+    const auto list = session_.AskMarathon<answers::ProjectList>(
+        {.target = answers::kProjectsPath});
     if (!list.ok()) {
       if (!absl::IsNotFound(list.status()) &&
           !session_.LacksServer(list.status()))
         doubt_.Update(list.status());
       return;
     }
-    for (const client::Project& project : list->projects) {
-      for (const client::ProjectVersion& version : project.versions) {
-        for (const std::string& secret : version.secrets) {
-          if (version.number != project.version && Matches({secret}))
-            users_.insert(
-                absl::StrCat("version ", version.number, " of ", project.id));
+    for (const answers::Project& project : list->projects()) {
+      for (const answers::ProjectVersion& version : project.versions()) {
+        for (const std::string& secret : version.secrets()) {
+          if (version.version() != project.version() && Matches({secret}))
+            users_.insert(absl::StrCat("version ", version.version(), " of ",
+                                       project.id()));
         }
       }
     }

@@ -9,22 +9,23 @@
 #include "core/cli/commands/project_commands.h"
 #include "core/definitions/compose/names.h"
 #include "core/definitions/spec/id.h"
+#include "core/protocol/answers/projects.pb.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/refusal.h"
-#include "core/protocol/client/volumes.h"
 
 namespace quorate::cli::commands {
 namespace {
 
 // Whether there is a volume, or an app with volumes, at or below `id`.
 bool HasVolumesAt(Session& session, const std::string& id) {
-  const auto list = session.AskMarathon<client::VolumeList>(
+  const auto list = session.AskMarathon<answers::VolumeList>(
       {.target = absl::StrCat("/v2/quorate/volumes", client::IdPath(id),
                               "?deleted=true")});
   // An error must not turn a command to another volume.
   if (!list.ok() && !absl::IsNotFound(list.status()) &&
       !client::IsDenied(list.status()))
     session.FailWith(list.status());
-  return list.ok() && !list->volumes.empty();
+  return list.ok() && !list->volumes().empty();
 }
 
 // A script may delete a volume that is already gone, or create one by an
@@ -43,13 +44,13 @@ bool MayMeanAbsentVolume(Session& session) {
 }  // namespace
 
 bool Replica::Ran(const TaskSummary& task) const {
-  return task.id == task_id ||
-         (task.has_ended() && !shares_host && task.host == host);
+  return task.id == status.task_id() ||
+         (task.has_ended() && !shares_host && task.host == status.host());
 }
 
-absl::StatusOr<client::Answer<client::AppReplicaList>> FetchReplicas(
-    Session& session, const std::string& id) {
-  return session.AskMarathon<client::AppReplicaList>(
+absl::StatusOr<answers::ReplicaList> FetchReplicas(Session& session,
+                                                   const std::string& id) {
+  return session.AskMarathon<answers::ReplicaList>(
       {.target = "/v2/quorate/replicas" + client::IdPath(id)});
 }
 
@@ -65,11 +66,11 @@ std::optional<Replica> FindReplica(Session& session, const std::string& word) {
   const auto list = FetchReplicas(session, app->id);
   if (!list.ok()) return std::nullopt;
   const auto found = std::ranges::find(
-      list->replicas, app->id + word.substr(dash), &client::AppReplica::name);
-  if (found == list->replicas.end()) return std::nullopt;
+      list->replicas(), app->id + word.substr(dash), &answers::Replica::name);
+  if (found == list->replicas().end()) return std::nullopt;
   return Replica{*found, app->id,
-                 std::ranges::count(list->replicas, found->host,
-                                    &client::AppReplica::host) > 1};
+                 std::ranges::count(list->replicas(), found->host(),
+                                    &answers::Replica::host) > 1};
 }
 
 std::string ServiceIfReplica(Session& session, const std::string& word) {
@@ -81,18 +82,19 @@ void FailIfReplica(Session& session, const std::string& word) {
   const std::optional<Replica> replica = FindReplica(session, word);
   if (!replica) return;
   session.Fail(Printable(
-      absl::StrCat(replica->name,
+      absl::StrCat(replica->status.name(),
                    " is one replica, and this command acts on all of them; "
                    "write ",
                    replica->service,
                    ". 'mesos restart' and 'mesos replace' take a replica")));
 }
 
-void Services::Add(const client::Project& project) {
-  for (const std::string& id : project.services) {
+void Services::Add(const answers::Project& project) {
+  for (const std::string& id : project.services()) {
     const auto job =
-        std::ranges::find(project.jobs, id, &client::ProjectJob::service);
-    names.push_back(job == project.jobs.end() ? id : kJobPrefix + job->name);
+        std::ranges::find(project.jobs(), id, &answers::ProjectJob::service);
+    names.push_back(job == project.jobs().end() ? id
+                                                : kJobPrefix + job->name());
   }
 }
 

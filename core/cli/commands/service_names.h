@@ -11,12 +11,13 @@
 
 #include "core/cli/commands/session.h"
 #include "core/cli/workloads/task_selection.h"
-#include "core/protocol/client/projects.h"
-#include "core/protocol/client/replicas.h"
+#include "core/protocol/answers/projects.pb.h"
+#include "core/protocol/answers/volumes.pb.h"
 
 namespace quorate::cli::commands {
 
-struct Replica : client::AppReplica {
+struct Replica {
+  answers::Replica status;
   std::string service;
   bool shares_host = false;  // With another replica of the service.
 
@@ -25,8 +26,8 @@ struct Replica : client::AppReplica {
   bool Ran(const TaskSummary& task) const;
 };
 
-absl::StatusOr<client::Answer<client::AppReplicaList>> FetchReplicas(
-    Session& session, const std::string& id);
+absl::StatusOr<answers::ReplicaList> FetchReplicas(Session& session,
+                                                   const std::string& id);
 
 // The replica that `word` names, as "shop/db-2" does, or "db-2" in the
 // project's directory. An app of that name has precedence.
@@ -44,7 +45,7 @@ struct Services {
   std::multimap<std::string, Replica> replicas;
 
   // A scheduled service stands for its job.
-  void Add(const client::Project& project);
+  void Add(const answers::Project& project);
   bool Includes(const TaskSummary& task) const;
 };
 

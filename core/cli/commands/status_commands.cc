@@ -23,8 +23,11 @@
 #include "core/coordination/election/cluster_record.h"
 #include "core/coordination/election/ensemble_survey.h"
 #include "core/coordination/election/master_url.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/answers/ingress.pb.h"
+#include "core/protocol/answers/lists.h"
 #include "core/protocol/client/cluster.h"
-#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/decode.h"
 #include "core/protocol/client/jobs.h"
 #include "core/protocol/client/maintenance.h"
 #include "core/protocol/client/quorum.h"
@@ -163,11 +166,11 @@ State AddMastersAndAgents(Session& session, std::vector<Part>& parts) {
 
 // Notes in the last part why there is no answer.
 template <typename T>
-std::optional<client::Answer<T>> AskForPart(Session& session,
-                                            Session::Client& framework,
-                                            const char* target,
-                                            const char* subject,
-                                            std::vector<Part>& parts) {
+std::optional<client::Decoded<T>> AskForPart(Session& session,
+                                             Session::Client& framework,
+                                             const char* target,
+                                             const char* subject,
+                                             std::vector<Part>& parts) {
   const auto answer =
       client::Decode<T>(session.Send(framework, {.target = target}));
   if (answer.ok()) return *answer;
@@ -182,13 +185,13 @@ std::optional<client::Answer<T>> AskForPart(Session& session,
 }
 
 // The apps that have instances, and the projects of those that are services.
-std::set<std::string> StartedIds(const client::AppList& list) {
+std::set<std::string> StartedIds(const answers::AppList& list) {
   std::set<std::string> ids;
-  for (const client::AppSummary& each : list.apps) {
-    if (each.instances == 0) continue;
-    ids.insert(each.id);
-    if (!each.id.ends_with(wire::kFollowerSuffix))
-      ids.insert(each.id.substr(0, each.id.rfind('/')));
+  for (const answers::AppSummary& each : list.apps()) {
+    if (each.instances() == 0) continue;
+    ids.insert(each.id());
+    if (!each.id().ends_with(wire::kFollowerSuffix))
+      ids.insert(each.id().substr(0, each.id().rfind('/')));
   }
   return ids;
 }
@@ -273,12 +276,12 @@ void ShowStatus(Session& session) {
   }
   std::set<std::string> started;
   if (AddFramework(session, "marathon", session.FindMarathon(), state, parts)) {
-    const auto apps = AskForPart<client::AppList>(
+    const auto apps = AskForPart<answers::AppList>(
         session, session.marathon(), "/v2/quorate/apps", "apps", parts);
     if (apps) started = StartedIds(*apps);
     if (apps) AddApps(*apps, parts.back());
-    if (apps) AddCrowdedApps(apps->source["crowded"], parts.back());
-    const auto balancers = AskForPart<client::BalancerList>(
+    if (apps) AddCrowdedApps(answers::ToVector(apps->crowded()), parts.back());
+    const auto balancers = AskForPart<answers::BalancerList>(
         session, session.marathon(), "/v2/quorate/balancers", "load balancers",
         parts);
     if (balancers) parts.push_back(BalancersPart(*balancers));

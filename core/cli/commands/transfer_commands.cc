@@ -18,17 +18,18 @@
 #include "core/cli/commands/volume_command.h"
 #include "core/definitions/json/object.h"
 #include "core/definitions/spec/id.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/causes.h"
+#include "core/protocol/client/decode.h"
 #include "core/protocol/client/refusal.h"
-#include "core/protocol/client/transfers.h"
 #include "core/protocol/problems/remedies.h"
 #include "core/protocol/problems/volumes.h"
 #include "io/status_macros.h"
 
 namespace quorate::cli::commands {
 namespace {
-
-using TransferAnswer = client::Answer<client::TransferList>;
 
 constexpr io::Duration kTransferPoll = std::chrono::milliseconds(200);
 constexpr io::Duration kTransferLineInterval = std::chrono::seconds(2);
@@ -155,60 +156,62 @@ std::string TransfersPath(const std::string& id) {
 }
 
 // The restore of a service may turn to the volume of another replica.
-const std::string& SubjectOf(const client::Transfer& transfer) {
-  return transfer.service.empty() ? transfer.volume : transfer.service;
+const std::string& SubjectOf(const answers::Transfer& transfer) {
+  return transfer.service().empty() ? transfer.volume() : transfer.service();
 }
 
-std::string TransferProgress(const client::Transfer& transfer) {
-  std::string text = transfer.step;
-  if (transfer.bytes_done == 0 && transfer.bytes_total == 0) return text;
-  absl::StrAppend(&text, ": ", transfer.bytes_done >> 20);
-  if (transfer.bytes_total >= transfer.bytes_done)
-    absl::StrAppend(&text, " of ", transfer.bytes_total >> 20);
+std::string TransferProgress(const answers::Transfer& transfer) {
+  std::string text = transfer.step();
+  if (transfer.bytes_done() == 0 && transfer.bytes_total() == 0) return text;
+  absl::StrAppend(&text, ": ", transfer.bytes_done() >> 20);
+  if (transfer.bytes_total() >= transfer.bytes_done())
+    absl::StrAppend(&text, " of ", transfer.bytes_total() >> 20);
   return text + " MiB";
 }
 
-std::string TransferOutcome(Session& session, client::Transfer t) {
-  t.from = session.HostName(t.from);
-  t.to = session.HostName(t.to);
-  if (!t.service.empty()) t.volume = t.service;
-  std::string text = t.volume;
-  if (!t.companions.empty() && t.service.empty())
-    absl::StrAppend(&text, " (with ", absl::StrJoin(t.companions, ", "), ")");
-  if (!t.undone_by.empty()) {
-    absl::StrAppend(&text, " did not work on ", t.to, " after the ", t.kind,
-                    ": ", t.error);
-  } else if (!t.new_volumes.empty() && t.error.empty()) {
+std::string TransferOutcome(Session& session, answers::Transfer t) {
+  t.set_from(session.HostName(t.from()));
+  t.set_to(session.HostName(t.to()));
+  if (!t.service().empty()) t.set_volume(t.service());
+  std::string text = t.volume();
+  if (!t.companions().empty() && t.service().empty())
+    absl::StrAppend(&text, " (with ", absl::StrJoin(t.companions(), ", "), ")");
+  if (!t.undone_by().empty()) {
+    absl::StrAppend(&text, " did not work on ", t.to(), " after the ", t.kind(),
+                    ": ", t.error());
+  } else if (!t.new_volumes().empty() && t.error().empty()) {
     absl::StrAppend(&text, " is unchanged; its ",
-                    t.backup.empty() ? "copy" : "backup " + t.backup,
-                    " is now ", absl::StrJoin(t.new_volumes, ", "), " on ",
-                    t.to);
-  } else if (t.switched) {
+                    t.backup().empty() ? "copy" : "backup " + t.backup(),
+                    " is now ", absl::StrJoin(t.new_volumes(), ", "), " on ",
+                    t.to());
+  } else if (t.switched()) {
     absl::StrAppend(
-        &text, t.backup.empty() ? "" : ", from the backup " + t.backup + ",",
-        " is now on ", t.to, t.error.empty() ? "" : ", but ", t.error,
-        ". Its former data stays on ", t.from,
-        t.kept_for_good ? " until you delete it" : " for a time",
+        &text,
+        t.backup().empty() ? "" : ", from the backup " + t.backup() + ",",
+        " is now on ", t.to(), t.error().empty() ? "" : ", but ", t.error(),
+        ". Its former data stays on ", t.from(),
+        t.kept_for_good() ? " until you delete it" : " for a time",
         problems::AdviceUnless(
-            ObstaclesOfAgent(session, t.source_agent), "; $ returns to it",
-            problems::Remedy::kReturnToCopy, t.volume, t.source));
-  } else if (t.error.empty()) {
+            ObstaclesOfAgent(session, t.source_agent_id()), "; $ returns to it",
+            problems::Remedy::kReturnToCopy, t.volume(), t.source()));
+  } else if (t.error().empty()) {
     absl::StrAppend(&text, " has the new backup ",
-                    t.backup.empty() ? t.id : t.backup);
-    if (t.paused_seconds > 0) {
+                    t.backup().empty() ? t.id() : t.backup());
+    if (t.paused_seconds() > 0) {
       absl::StrAppend(&text, " (paused for ",
-                      std::lround(t.paused_seconds * 1000), " ms)");
+                      std::lround(t.paused_seconds() * 1000), " ms)");
     }
   } else {
-    absl::StrAppend(&text, " is unchanged; the ", t.kind, " failed while ",
-                    t.step, ": ", t.error);
+    absl::StrAppend(&text, " is unchanged; the ", t.kind(), " failed while ",
+                    t.step(), ": ", t.error());
   }
   return Printable(text);
 }
 
 // Prints progress, and returns the list in which `transfer` has ended.
-TransferAnswer FollowTransfer(Session& session, client::Transfer& transfer,
-                              std::optional<io::Instant> deadline) {
+answers::TransferList FollowTransfer(Session& session,
+                                     answers::Transfer& transfer,
+                                     std::optional<io::Instant> deadline) {
   io::Clock& clock = session.environment().clock();
   io::Instant heard = clock.Now(), printed = heard;
   for (std::string line;; session.Sleep(kTransferPoll)) {
@@ -216,22 +219,22 @@ TransferAnswer FollowTransfer(Session& session, client::Transfer& transfer,
       session.Because({client::kUnfinishedCode})
           .Fail("the transfer goes on; see 'mesos volume transfers'",
                 Session::kFailed);
-    auto answer = session.AskMarathon<client::TransferList>(
+    auto answer = session.AskMarathon<answers::TransferList>(
         {.target = TransfersPath(SubjectOf(transfer))});
     if (!answer.ok() && !client::IsDenied(answer.status()) &&
         clock.Now() - heard < kTransferOutage)
       continue;
-    TransferAnswer list = session.Check(std::move(answer));
+    answers::TransferList list = session.Check(std::move(answer));
     heard = clock.Now();
-    const auto found =
-        std::ranges::find(list.transfers, transfer.id, &client::Transfer::id);
-    if (found == list.transfers.end())
+    const auto found = std::ranges::find(list.transfers(), transfer.id(),
+                                         &answers::Transfer::id);
+    if (found == list.transfers().end())
       session.Because({client::kUnavailableCode})
           .Fail("Marathon has forgotten the transfer; see 'mesos volume list'");
-    const bool is_due = found->step != transfer.step || line.empty() ||
+    const bool is_due = found->step() != transfer.step() || line.empty() ||
                         heard - printed >= kTransferLineInterval;
     transfer = *found;
-    if (transfer.ended()) return list;
+    if (HasEnded(transfer)) return list;
     if (!is_due || line == TransferProgress(transfer)) continue;
     line = TransferProgress(transfer);
     printed = heard;
@@ -239,9 +242,9 @@ TransferAnswer FollowTransfer(Session& session, client::Transfer& transfer,
   }
 }
 
-TransferAnswer StartTransfers(Session& session, const std::string& id,
-                              const std::string& body) {
-  return session.Check(session.AskMarathon<client::TransferList>(
+answers::TransferList StartTransfers(Session& session, const std::string& id,
+                                     const std::string& body) {
+  return session.Check(session.AskMarathon<answers::TransferList>(
       {.method = "POST",
        .target = TransfersPath(id),
        .headers = {{"Content-Type", "application/json"}},
@@ -249,35 +252,35 @@ TransferAnswer StartTransfers(Session& session, const std::string& id,
 }
 
 // These come before any data is copied, so the user can still cancel.
-void NoteFirstWarnings(Session& session, const client::TransferList& started) {
-  for (const client::Transfer& transfer : started.transfers) {
-    for (const std::string& each : transfer.warnings)
+void NoteFirstWarnings(Session& session, const answers::TransferList& started) {
+  for (const answers::Transfer& transfer : started.transfers()) {
+    for (const std::string& each : transfer.warnings())
       session.Note(Printable(each));
   }
 }
 
 // Follows NoteFirstWarnings. Returns the last list, and only if all have
 // succeeded.
-TransferAnswer AwaitTransfers(Session& session,
-                              std::vector<client::Transfer> transfers,
-                              std::optional<io::Instant> deadline) {
-  TransferAnswer last;
+answers::TransferList AwaitTransfers(Session& session,
+                                     answers::List<answers::Transfer> transfers,
+                                     std::optional<io::Instant> deadline) {
+  answers::TransferList last;
   std::vector<std::string> failures;
-  for (client::Transfer& transfer : transfers) {
-    const std::vector<std::string> noted = transfer.warnings;
+  for (answers::Transfer& transfer : transfers) {
+    const answers::List<std::string> noted = transfer.warnings();
     last = FollowTransfer(session, transfer, deadline);
-    for (const std::string& each : transfer.warnings) {
+    for (const std::string& each : transfer.warnings()) {
       if (std::ranges::count(noted, each) == 0) session.Note(Printable(each));
     }
-    session.Because(transfer.codes);
-    if (!transfer.undone_by.empty()) {
+    session.Because(answers::ToVector(transfer.codes()));
+    if (!transfer.undone_by().empty()) {
       failures.push_back(TransferOutcome(session, transfer));
-      transfer.id = transfer.undone_by;
+      transfer.set_id(transfer.undone_by());
       last = FollowTransfer(session, transfer, deadline);
       failures.push_back("going back: " + TransferOutcome(session, transfer));
       continue;
     }
-    if (transfer.state == "succeeded") {
+    if (transfer.state() == "succeeded") {
       session.Progress(TransferOutcome(session, transfer));
     } else {
       failures.push_back(TransferOutcome(session, transfer));
@@ -294,57 +297,58 @@ std::optional<io::Instant> TransferDeadline(Session& session,
   return session.environment().clock().Now() + *wait;
 }
 
-std::vector<std::string> TransferLines(const client::TransferList& list) {
-  if (list.transfers.empty()) return {"There are no transfers."};
+std::vector<std::string> TransferLines(const answers::TransferList& list) {
+  if (list.transfers().empty()) return {"There are no transfers."};
   Table table({{"ID"}, {"KIND"}, {"VOLUME"}, {"FROM"}, {"TO"}, {"STATE"}});
-  for (const client::Transfer& t : list.transfers) {
+  for (const answers::Transfer& t : list.transfers()) {
     std::vector<std::string> row = {
-        t.id,
-        t.kind,
-        t.volume,
-        t.from,
-        t.to,
-        t.ended() ? absl::StrCat(t.state, t.error.empty() ? "" : ": ", t.error)
-                  : TransferProgress(t)};
+        t.id(),
+        t.kind(),
+        t.volume(),
+        t.from(),
+        t.to(),
+        HasEnded(t)
+            ? absl::StrCat(t.state(), t.error().empty() ? "" : ": ", t.error())
+            : TransferProgress(t)};
     for (std::string& cell : row) cell = Printable(cell);
     table.Add(std::move(row));
   }
   return table.Lines();
 }
 
-std::string BackupScheduleText(const client::VolumeBackups& backups) {
-  if (backups.every_seconds == 0) return "none";
+std::string BackupScheduleText(const answers::Backups& backups) {
+  if (backups.every_seconds() == 0) return "none";
   return absl::StrCat(
       "every ",
       flags::ValueToText(
-          io::Duration(std::chrono::seconds(backups.every_seconds))),
-      backups.at_seconds < 0
+          io::Duration(std::chrono::seconds(backups.every_seconds()))),
+      !backups.has_at_seconds()
           ? ""
-          : absl::StrFormat(" at %02d:%02d UTC", backups.at_seconds / 3600,
-                            backups.at_seconds / 60 % 60),
-      ", keeping ", backups.keep,
-      backups.scope.empty() || backups.scope == backups.volume
+          : absl::StrFormat(" at %02d:%02d UTC", backups.at_seconds() / 3600,
+                            backups.at_seconds() / 60 % 60),
+      ", keeping ", backups.keep(),
+      backups.scope().empty() || backups.scope() == backups.volume()
           ? ""
-          : ", as all of " + backups.scope,
-      backups.stops_users ? "; each backup stops its users" : "",
-      backups.overdue ? "; overdue" : "");
+          : ", as all of " + backups.scope(),
+      backups.stops_users() ? "; each backup stops its users" : "",
+      backups.overdue() ? "; overdue" : "");
 }
 
-std::vector<std::string> VolumeBackupLines(const client::TransferList& list) {
-  if (list.backups.empty()) return {"No backups are known."};
+std::vector<std::string> VolumeBackupLines(const answers::TransferList& list) {
+  if (list.backups().empty()) return {"No backups are known."};
   std::vector<std::string> lines;
   const auto add = [&](const char* label, const std::string& text) {
     if (!text.empty()) lines.push_back(Printable(label + text));
   };
-  for (const client::VolumeBackups& each : list.backups) {
-    add("", each.volume);
-    add("  instance    ", each.instance_id);
-    add("  with        ", absl::StrJoin(each.companions, ", "));
-    add("  repository  ", each.repository);
+  for (const answers::Backups& each : list.backups()) {
+    add("", each.volume());
+    add("  instance    ", each.instance_id());
+    add("  with        ", absl::StrJoin(each.companions(), ", "));
+    add("  repository  ", each.repository());
     add("  schedule    ", BackupScheduleText(each));
-    add("  last error  ", each.last_error);
-    for (const std::string& text : each.warnings) add("  warning     ", text);
-    for (const std::string& id : each.ids) add("  backup      ", id);
+    add("  last error  ", each.last_error());
+    for (const std::string& text : each.warnings()) add("  warning     ", text);
+    for (const std::string& id : each.ids()) add("  backup      ", id);
   }
   return lines;
 }
@@ -356,10 +360,11 @@ void RunPlainTransferVerb(Session& session, const std::string& verb,
   if (verb == "unschedule")
     request.target = "/v2/quorate/backup-schedules" + client::IdPath(id);
   const auto list =
-      session.Check(session.AskMarathon<client::TransferList>(request));
-  session.Show(list.source, verb == "cancel" || verb == "transfers"
-                                ? TransferLines(WithHostNames(session, list))
-                                : VolumeBackupLines(list));
+      session.Check(session.AskMarathon<answers::TransferList>(request));
+  session.Show(client::SourceOf(list),
+               verb == "cancel" || verb == "transfers"
+                   ? TransferLines(WithHostNames(session, list))
+                   : VolumeBackupLines(list));
 }
 
 std::string VolumeOfCommand(Session& session, const std::string& verb,
@@ -378,28 +383,28 @@ std::string VolumeOfCommand(Session& session, const std::string& verb,
 // Exits with kFailed if a restore has left a volume out.
 void FinishTransfers(Session& session, const std::string& verb,
                      const TransferFlags& flags,
-                     const TransferAnswer& started) {
-  for (const std::string& each : started.left_out)
+                     const answers::TransferList& started) {
+  for (const std::string& each : started.left_out())
     session.Note(Printable(each));
   NoteFirstWarnings(session, started);
-  if (flags.lost && started.transfers.empty() && started.left_out.empty())
-    return session.Show(started.source, {"No volume is lost."});
-  TransferAnswer last = started;
-  if (!flags.detach && !started.transfers.empty()) {
-    last = AwaitTransfers(session, started.transfers,
+  if (flags.lost && started.transfers().empty() && started.left_out().empty())
+    return session.Show(client::SourceOf(started), {"No volume is lost."});
+  answers::TransferList last = started;
+  if (!flags.detach && !started.transfers().empty()) {
+    last = AwaitTransfers(session, started.transfers(),
                           TransferDeadline(session, flags.wait));
   }
-  if (verb == "backup" && !flags.detach && !started.transfers.empty() &&
-      !last.backups.empty() && last.backups.front().every_seconds > 0 &&
+  if (verb == "backup" && !flags.detach && !started.transfers().empty() &&
+      !last.backups().empty() && last.backups(0).every_seconds() > 0 &&
       !flags.Given().empty()) {
     session.Progress(absl::StrCat(
         flags.every ? "schedule: " : "schedule, which only --every changes: ",
-        BackupScheduleText(last.backups.front())));
+        BackupScheduleText(last.backups(0))));
   }
-  session.Show(last.source, flags.detach
-                                ? TransferLines(WithHostNames(session, started))
-                                : std::vector<std::string>());
-  if (verb == "restore" && !started.left_out.empty())
+  session.Show(client::SourceOf(last),
+               flags.detach ? TransferLines(WithHostNames(session, started))
+                            : std::vector<std::string>());
+  if (verb == "restore" && !started.left_out().empty())
     session.Because({client::kNoBackupCode, client::kTransferRunsCode})
         .Exit(Session::kFailed);
 }
@@ -488,18 +493,19 @@ void RunTransferCommand(Session& session) {
                   StartTransfers(session, id, flags.Body(verb)));
 }
 
-absl::StatusOr<std::vector<client::VolumeRecord>> VolumesOnAgent(
+absl::StatusOr<std::vector<answers::Volume>> VolumesOnAgent(
     Session& session, const std::string& agent_id) {
-  ASSIGN_OR_RETURN(auto list, session.AskMarathon<client::VolumeList>(
-                                  {.target = "/v2/quorate/volumes"}));
-  std::erase_if(list.volumes, [&](const client::VolumeRecord& each) {
-    return each.agent_id != agent_id;
+  ASSIGN_OR_RETURN(const auto list, session.AskMarathon<answers::VolumeList>(
+                                        {.target = "/v2/quorate/volumes"}));
+  std::vector<answers::Volume> volumes = answers::ToVector(list.volumes());
+  std::erase_if(volumes, [&](const answers::Volume& each) {
+    return each.agent_id() != agent_id;
   });
-  return std::move(list.volumes);
+  return volumes;
 }
 
-bool IsFormerCopy(const client::VolumeRecord& volume) {
-  return volume.state == "replaced" || volume.state == "incomplete";
+bool IsFormerCopy(const answers::Volume& volume) {
+  return volume.state() == "replaced" || volume.state() == "incomplete";
 }
 
 void MoveVolumesOff(Session& session, const std::string& agent_id,
@@ -510,27 +516,30 @@ void MoveVolumesOff(Session& session, const std::string& agent_id,
     const auto here = session.Check(VolumesOnAgent(session, agent_id));
     const auto next = std::ranges::find_if_not(here, IsFormerCopy);
     if (next == here.end()) return;
-    const bool persistent = next->kind == "persistent";
-    const std::string& id = persistent ? next->app_id : next->name;
+    const bool persistent = next->kind() == "persistent";
+    const std::string& id = persistent ? next->app_id() : next->name();
     // An interrupted drain has left its move running.
-    auto list = session.Check(session.AskMarathon<client::TransferList>(
+    auto list = session.Check(session.AskMarathon<answers::TransferList>(
         {.target = TransfersPath(id)}));
-    std::erase_if(list.transfers, [](const auto& each) {
-      return each.ended() || each.kind != "move";
-    });
-    if (list.transfers.empty()) {
+    auto& moves = *list.mutable_transfers();
+    moves.erase(std::remove_if(moves.begin(), moves.end(),
+                               [](const auto& each) {
+                                 return HasEnded(each) || each.kind() != "move";
+                               }),
+                moves.end());
+    if (list.transfers().empty()) {
       TransferFlags flags;
-      if (persistent) flags.texts["instance"] = next->instance_id;
+      if (persistent) flags.texts["instance"] = next->instance_id();
       list = StartTransfers(session, id, flags.Body("move"));
     }
     NoteFirstWarnings(session, list);
-    AwaitTransfers(session, list.transfers, deadline);
+    AwaitTransfers(session, list.transfers(), deadline);
   }
 }
 
 void AddVolumesPart(Session& session, Session::Client& marathon,
                     std::vector<Part>& parts) {
-  const auto list = client::Decode<client::VolumeList>(
+  const auto list = client::Decode<answers::VolumeList>(
       session.Send(marathon, {.target = "/v2/quorate/volumes?deleted=true"}));
   if (absl::IsNotFound(list.status()) || client::IsDenied(list.status()))
     return;
@@ -539,7 +548,7 @@ void AddVolumesPart(Session& session, Session::Client& marathon,
         {"volumes", Health::kDegraded, std::string(list.status().message())});
   bool degraded = false;
   std::vector<std::string> details;
-  for (const client::VolumeRecord& each : list->volumes) {
+  for (const answers::Volume& each : list->volumes()) {
     const auto problem = problems::ProblemOfVolume(each);
     if (!problem) continue;
     degraded |= problems::NeedsAttention(each);
@@ -552,7 +561,7 @@ void AddVolumesPart(Session& session, Session::Client& marathon,
 
 void AddBackupsPart(Session& session, Session::Client& marathon,
                     std::vector<Part>& parts) {
-  const auto list = client::Decode<client::TransferList>(
+  const auto list = client::Decode<answers::TransferList>(
       session.Send(marathon, {.target = "/v2/quorate/transfers"}));
   // The original Marathon has no backups, and a user may lack the right.
   if (absl::IsNotFound(list.status()) || client::IsDenied(list.status()))
@@ -562,17 +571,17 @@ void AddBackupsPart(Session& session, Session::Client& marathon,
         {"backups", Health::kDegraded, std::string(list.status().message())});
   int scheduled = 0, overdue = 0, unsafe = 0, awaited = 0;
   std::vector<std::string> details;
-  for (const client::VolumeBackups& each : list->backups) {
-    if (each.every_seconds == 0) continue;
+  for (const answers::Backups& each : list->backups()) {
+    if (each.every_seconds() == 0) continue;
     ++scheduled;
-    overdue += each.overdue;
-    unsafe += each.same_disk || each.has_rival;
-    const bool has_none = !each.overdue && each.last_success.empty();
-    awaited += has_none && !each.last_error.empty();
-    if (has_none && each.last_error.empty() && each.has_data &&
-        !each.scope.empty()) {
+    overdue += each.overdue();
+    unsafe += each.same_disk() || each.second_copy();
+    const bool has_none = !each.overdue() && each.last_success().empty();
+    awaited += has_none && !each.last_error().empty();
+    if (has_none && each.last_error().empty() && each.has_data() &&
+        !each.scope().empty()) {
       ++awaited;
-      details.push_back(Printable(each.volume + " awaits its first backup"));
+      details.push_back(Printable(each.volume() + " awaits its first backup"));
     }
     for (const problems::Problem& problem : problems::ProblemsOfBackups(each))
       details.push_back(Printable(problem.summary + "; " + problem.remedy));

@@ -9,7 +9,7 @@
 
 #include "core/cli/commands/session.h"
 #include "core/cli/status/status_view.h"
-#include "core/protocol/client/volumes.h"
+#include "core/protocol/answers/volumes.pb.h"
 
 namespace quorate::cli::commands {
 
@@ -20,10 +20,10 @@ void RunTransferCommand(Session& session);
 int ParseTimeOfDay(Session& session, const std::string& text);
 
 // All copies of volumes that Marathon has on that agent.
-absl::StatusOr<std::vector<client::VolumeRecord>> VolumesOnAgent(
+absl::StatusOr<std::vector<answers::Volume>> VolumesOnAgent(
     Session& session, const std::string& agent_id);
 // True for what a move or a restore has left behind.
-bool IsFormerCopy(const client::VolumeRecord& volume);
+bool IsFormerCopy(const answers::Volume& volume);
 // Moves the agent's volumes to any agents that fit. Exits with kFailed unless
 // all have moved within `wait`.
 void MoveVolumesOff(Session& session, const std::string& agent_id,

@@ -22,9 +22,12 @@
 #include "core/cli/workloads/history.h"
 #include "core/cli/workloads/task_selection.h"
 #include "core/cli/workloads/workload_views.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/client/apps.h"
 #include "core/protocol/client/causes.h"
-#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/decode.h"
 #include "core/protocol/client/framework_client.h"
 #include "core/protocol/client/jobs.h"
 #include "core/protocol/client/offers.h"
@@ -94,10 +97,7 @@ json::Value FetchDefinition(Session& session, const Workload& workload) {
 std::vector<std::string> AppStateLines(Session& session, Workload app) {
   app.summary = WithHostNames(session, app.summary);
   return WhyAppLines(
-      app,
-      ObstaclesOfAgent(
-          session,
-          app.app().last_failure.value_or(client::TaskFailure()).agent_id));
+      app, ObstaclesOfAgent(session, app.app().last_task_failure().agent_id()));
 }
 
 std::vector<std::string> JobStateLines(Session& session, const Workload& job,
@@ -152,19 +152,20 @@ std::string ParseViewedName(Session& session, const char* usage) {
                    session, session.Parse({usage, RequiredNames(session), 1})));
 }
 
-void ShowWholeProject(Session& session, const client::Project& project,
+void ShowWholeProject(Session& session, const answers::Project& project,
                       bool explains) {
-  const auto apps = session.Check(session.AskMarathon<client::AppList>(
-      {.target = "/v2/quorate/apps" + client::IdPath(project.id)}));
-  std::vector<std::string> lines = {Printable(absl::StrCat(
-      project.id, ": ", project.status, ", version ", project.version, ", ",
-      project.available, " of ", project.instances, " instances available"))};
+  const auto apps = session.Check(session.AskMarathon<answers::AppList>(
+      {.target = "/v2/quorate/apps" + client::IdPath(project.id())}));
+  std::vector<std::string> lines = {Printable(
+      absl::StrCat(project.id(), ": ", project.status(), ", version ",
+                   project.version(), ", ", project.available(), " of ",
+                   project.instances(), " instances available"))};
   if (!explains) AppendBlock(AppsLines(apps), lines);
-  for (const Workload& app : ListWorkloads(apps.source, {})) {
+  for (const Workload& app : ListWorkloads(client::SourceOf(apps), {})) {
     if (explains) AppendBlock(AppStateLines(session, app), lines);
   }
-  json::Value::Object answer = project.source.members();
-  answer["apps"] = apps.source["apps"];
+  json::Value::Object answer = client::SourceOf(project).members();
+  answer["apps"] = client::SourceOf(apps)["apps"];
   session.Show(json::Value(std::move(answer)), lines);
 }
 
@@ -206,12 +207,12 @@ json::Value::Array FetchVersions(Session& session, const Workload& app) {
 
 void ShowApps(Session& session) {
   const auto words = session.Parse({kAppsUsage, 0, 1});
-  const auto apps = session.Check(session.AskMarathon<client::AppList>(
+  const auto apps = session.Check(session.AskMarathon<answers::AppList>(
       {.target = "/v2/quorate/apps" + (words.empty()
                                            ? ""
                                            : client::IdPath(ExpandServiceName(
                                                  session, words[0])))}));
-  session.Show(apps.source, AppsLines(apps));
+  session.Show(client::SourceOf(apps), AppsLines(apps));
 }
 
 void ShowJobs(Session& session) {
@@ -250,9 +251,8 @@ void ShowWorkload(Session& session) {
       workload.is_job()
           ? RunLines(runs)
           : InstanceLines(
-                tasks,
-                workload.app().canary.value_or(client::Canary()).task_ids,
-                workload.app().suspected_task_ids);
+                tasks, answers::ToVector(workload.app().canary().task_ids()),
+                answers::ToVector(workload.app().suspected_task_ids()));
   if (!workload.is_job() && session.ShowsToPerson())
     table = WithShortTaskNames(std::move(table));
   AppendBlock(table, lines);

@@ -18,9 +18,10 @@
 #include "core/cli/commands/transfer_commands.h"
 #include "core/cli/drain/drain_client.h"
 #include "core/definitions/spec/id.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/causes.h"
 #include "core/protocol/client/maintenance.h"
-#include "core/protocol/client/volumes.h"
 #include "core/protocol/problems/remedies.h"
 #include "core/protocol/problems/volumes.h"
 
@@ -239,23 +240,24 @@ std::string VolumesPath(const std::string& id) {
                       id == marathon::kRootId ? "" : client::IdPath(id));
 }
 
-std::string VolumeState(const client::VolumeRecord& volume) {
-  return Printable(
-      absl::StrCat(volume.state, volume.expires_at.empty() ? "" : " until ",
-                   volume.expires_at,
-                   volume.agent_gone ? " (its agent is marked as gone)" : ""));
+std::string VolumeState(const answers::Volume& volume) {
+  return Printable(absl::StrCat(
+      volume.state(), volume.expires_at().empty() ? "" : " until ",
+      volume.expires_at(),
+      volume.agent_gone() ? " (its agent is marked as gone)" : ""));
 }
 
 // Waits a few seconds for the agents' measurements.
-absl::StatusOr<client::Answer<client::VolumeList>> MeasureVolumes(
-    Session& session, const std::string& id, bool deleted = false) {
+absl::StatusOr<answers::VolumeList> MeasureVolumes(Session& session,
+                                                   const std::string& id,
+                                                   bool deleted = false) {
   for (int poll = 0;; ++poll) {
-    auto answer = session.AskMarathon<client::VolumeList>(
+    auto answer = session.AskMarathon<answers::VolumeList>(
         {.target = absl::StrCat(VolumesPath(id),
                                 "?usage=", poll == 0 ? "true" : "false",
                                 deleted ? "&deleted=true" : "")});
     if (!answer.ok() || poll == kMaxUsagePolls ||
-        std::ranges::none_of(answer->volumes, &client::VolumeRecord::measuring))
+        std::ranges::none_of(answer->volumes(), &answers::Volume::measuring))
       return answer;
     session.Sleep(kVolumePollPause);
   }
@@ -266,39 +268,39 @@ struct VolumeQuery {
   bool deleted = false;
 };
 
-client::Answer<client::VolumeList> AskForVolumes(Session& session,
-                                                 const std::string& id,
-                                                 VolumeQuery query) {
+answers::VolumeList AskForVolumes(Session& session, const std::string& id,
+                                  VolumeQuery query) {
   const auto answer =
       query.measure ? MeasureVolumes(session, id, query.deleted)
-                    : session.AskMarathon<client::VolumeList>(
+                    : session.AskMarathon<answers::VolumeList>(
                           {.target = VolumesPath(id) +
                                      (query.deleted ? "?deleted=true" : "")});
   return WithHostNames(session, session.Check(answer));
 }
 
-std::string DescribeUse(const client::VolumeRecord& volume) {
-  if (!volume.used_bytes) return volume.measuring ? "measuring" : "unknown";
+std::string DescribeUse(const answers::Volume& volume) {
+  if (!volume.has_used_bytes())
+    return volume.measuring() ? "measuring" : "unknown";
   return absl::StrFormat("%.1f MiB",
-                         static_cast<double>(*volume.used_bytes) / (1 << 20));
+                         static_cast<double>(volume.used_bytes()) / (1 << 20));
 }
 
-std::string AppsOfVolume(const client::VolumeRecord& volume) {
-  if (volume.kind != "named") return volume.app_id;
-  return volume.apps.empty() ? "-" : absl::StrJoin(volume.apps, ",");
+std::string AppsOfVolume(const answers::Volume& volume) {
+  if (volume.kind() != "named") return volume.app_id();
+  return volume.apps().empty() ? "-" : absl::StrJoin(volume.apps(), ",");
 }
 
-std::vector<std::string> VolumeTable(const client::VolumeList& list) {
+std::vector<std::string> VolumeTable(const answers::VolumeList& list) {
   Table table({{"APP"},
                {"VOLUME"},
                {"HOST"},
                {"USED", Table::Align::kRight},
                {"MIB", Table::Align::kRight},
                {"STATE"}});
-  for (const client::VolumeRecord& volume : list.volumes) {
-    table.Add({Printable(AppsOfVolume(volume)), Printable(volume.name),
-               Printable(volume.host), DescribeUse(volume),
-               volume.kind == "named" ? "-" : absl::StrCat(volume.size_mib),
+  for (const answers::Volume& volume : list.volumes()) {
+    table.Add({Printable(AppsOfVolume(volume)), Printable(volume.name()),
+               Printable(HostOf(volume)), DescribeUse(volume),
+               volume.kind() == "named" ? "-" : absl::StrCat(volume.size()),
                VolumeState(volume)});
   }
   return table.Lines();
@@ -307,61 +309,61 @@ std::vector<std::string> VolumeTable(const client::VolumeList& list) {
 void ListVolumes(Session& session, const std::string& id, bool deleted) {
   const auto answer =
       AskForVolumes(session, id, {.measure = true, .deleted = deleted});
-  if (answer.volumes.empty())
-    return session.Show(answer.source, {"There are no volumes."});
-  session.Show(answer.source, VolumeTable(answer));
+  if (answer.volumes().empty())
+    return session.Show(client::SourceOf(answer), {"There are no volumes."});
+  session.Show(client::SourceOf(answer), VolumeTable(answer));
 }
 
 // Destroying the data is named only after an operator has given up its agent.
-std::string VolumeAdvice(const client::VolumeRecord& volume) {
-  if (volume.state == "replaced" || volume.state == "incomplete")
+std::string VolumeAdvice(const answers::Volume& volume) {
+  if (volume.state() == "replaced" || volume.state() == "incomplete")
     return "a move or a restore has left this copy";
-  if (volume.kind == "named")
-    return volume.state == "unreachable"
+  if (volume.kind() == "named")
+    return volume.state() == "unreachable"
                ? "its users wait until an agent runs with that work directory"
-               : volume.reason;
-  if (volume.state == "kept") {
-    return problems::Advice(problems::Remedy::kUndeleteApp, volume.app_id) +
+               : volume.reason();
+  if (volume.state() == "kept") {
+    return problems::Advice(problems::Remedy::kUndeleteApp, volume.app_id()) +
            " brings the app back";
   }
-  if (volume.agent_gone) {
+  if (volume.agent_gone()) {
     return absl::StrCat(
         "start an agent with the old work directory; only if that is lost for "
         "good, ",
-        problems::Advice(problems::Remedy::kDestroyInstanceData, volume.app_id,
-                         volume.instance_id),
+        problems::Advice(problems::Remedy::kDestroyInstanceData,
+                         volume.app_id(), volume.instance_id()),
         " starts with empty volumes");
   }
-  if (volume.state == "in-use") return "";
-  if (volume.state == "idle") return "scaling the app up uses it again";
-  return problems::Advice(problems::Remedy::kExplainApp, volume.app_id) +
+  if (volume.state() == "in-use") return "";
+  if (volume.state() == "idle") return "scaling the app up uses it again";
+  return problems::Advice(problems::Remedy::kExplainApp, volume.app_id()) +
          " says what its instance waits for";
 }
 
 void ShowVolumes(Session& session, const std::string& id) {
   const auto answer = AskForVolumes(session, id, {.measure = true});
-  if (answer.volumes.empty()) {
+  if (answer.volumes().empty()) {
     session.Fail(Printable(id) +
                  " has no volumes, and is none; see 'mesos volume list' and "
                  "'mesos volume create'");
   }
-  if (session.json()) return session.Show(answer.source, {});
+  if (session.json()) return session.Show(client::SourceOf(answer), {});
   const auto print = [&](const auto&... parts) {
     session.Print(Printable(absl::StrCat(parts...)));
   };
-  for (const client::VolumeRecord& volume : answer.volumes) {
-    const bool named = volume.kind == "named";
-    print(named ? "named" : volume.app_id + ":", " volume ", volume.name);
+  for (const answers::Volume& volume : answer.volumes()) {
+    const bool named = volume.kind() == "named";
+    print(named ? "named" : volume.app_id() + ":", " volume ", volume.name());
     print("  state     ", VolumeState(volume));
-    print("  agent     ", volume.host, " ", volume.agent_id);
+    print("  agent     ", HostOf(volume), " ", volume.agent_id());
     if (named) {
       print("  apps      ", AppsOfVolume(volume));
-      print("  copy      ", volume.copy_id);
+      print("  copy      ", volume.copy_id());
     } else {
-      print("  instance  ", volume.instance_id);
-      print("  id        ", volume.persistence_id, " in the role ",
-            volume.role);
-      print("  size      ", volume.size_mib, " MiB on a ", volume.disk_type,
+      print("  instance  ", volume.instance_id());
+      print("  id        ", volume.persistence_id(), " in the role ",
+            volume.role());
+      print("  size      ", volume.size(), " MiB on a ", volume.type(),
             " disk");
     }
     print("  used      ", DescribeUse(volume));
@@ -376,11 +378,10 @@ bool MeansNamedVolume(Session& session, const std::string& id,
                       const VolumeFlags& flags) {
   if (flags.kind || flags.instance || flags.copy)
     return flags.kind == "named" || flags.copy;
-  auto all = AskForVolumes(session, id, {.deleted = true}).volumes;
-  const bool is_app =
-      std::ranges::count(all, id, &client::VolumeRecord::app_id) > 0;
+  auto all = AskForVolumes(session, id, {.deleted = true}).volumes();
+  const bool is_app = std::ranges::count(all, id, &answers::Volume::app_id) > 0;
   const bool named = std::ranges::any_of(all, [&](const auto& each) {
-    return each.name == id && !(is_app && each.state == "deleted");
+    return each.name() == id && !(is_app && each.state() == "deleted");
   });
   if (named && is_app) {
     session.FailUsage(
@@ -390,25 +391,25 @@ bool MeansNamedVolume(Session& session, const std::string& id,
   return named;
 }
 
-std::vector<std::string> DeletionLines(const client::VolumeList& list,
+std::vector<std::string> DeletionLines(const answers::VolumeList& list,
                                        bool dry_run) {
   std::vector<std::string> lines;
-  for (const client::VolumeRecord& volume : list.volumes) {
+  for (const answers::Volume& volume : list.volumes()) {
     const std::string place = absl::StrCat(
-        volume.kind == "named" ? volume.name : volume.persistence_id, " on ",
-        volume.host);
+        volume.kind() == "named" ? volume.name() : volume.persistence_id(),
+        " on ", HostOf(volume));
     lines.push_back(Printable(
-        volume.restorable
+        volume.restorable()
             ? absl::StrCat(
                   dry_run ? "would delete " : "deleted ", place,
                   ", but its files remain; ",
                   problems::Advice(problems::Remedy::kUndeleteVolume,
-                                   volume.name),
+                                   volume.name()),
                   " brings it back",
-                  problems::AdviceUnless({.silent_host = volume.host_silent},
+                  problems::AdviceUnless({.silent_host = volume.host_silent()},
                                          ", and $ erases them",
                                          problems::Remedy::kPurgeDeletedVolume,
-                                         volume.name, volume.copy_id))
+                                         volume.name(), volume.copy_id()))
             : absl::StrCat(dry_run ? "would destroy " : "destroying ", place)));
   }
   return lines;
@@ -423,7 +424,7 @@ void DeleteVolumes(Session& session, const std::string& id,
     session.FailUsage(
         "--instance is for persistent volumes, and --force for named ones");
   const auto request = [&](bool dry_run) {
-    return session.Check(session.AskMarathon<client::VolumeList>(
+    return session.Check(session.AskMarathon<answers::VolumeList>(
         {.method = "DELETE",
          .target = absl::StrCat(
              named ? NamedVolumePath(id) : VolumesPath(id), "?dryRun=",
@@ -436,7 +437,7 @@ void DeleteVolumes(Session& session, const std::string& id,
   };
   if (!flags.purge && !options.dry_run && session.shell().IsInteractive()) {
     const auto plan = request(/*dry_run=*/true);
-    if (std::ranges::none_of(plan.volumes, &client::VolumeRecord::restorable)) {
+    if (std::ranges::none_of(plan.volumes(), &answers::Volume::restorable)) {
       RequireConsent(
           session,
           absl::StrCat("This ",
@@ -445,18 +446,19 @@ void DeleteVolumes(Session& session, const std::string& id,
     }
   }
   const auto answer = request(options.dry_run);
-  session.Show(answer.source, DeletionLines(answer, options.dry_run));
+  session.Show(client::SourceOf(answer),
+               DeletionLines(answer, options.dry_run));
 }
 
 // The kept volumes of an app of that id come first.
 bool IsDeletedNamedVolume(Session& session, const std::string& id) {
-  const auto all = AskForVolumes(session, id, {.deleted = true}).volumes;
+  const auto all = AskForVolumes(session, id, {.deleted = true}).volumes();
   return std::ranges::none_of(all,
                               [&](const auto& each) {
-                                return each.app_id == id &&
-                                       each.state == "kept";
+                                return each.app_id() == id &&
+                                       each.state() == "kept";
                               }) &&
-         std::ranges::count(all, id, &client::VolumeRecord::name) > 0;
+         std::ranges::count(all, id, &answers::Volume::name) > 0;
 }
 
 void RestoreDeleted(Session& session, const std::string& id,
@@ -497,15 +499,15 @@ void CreateVolume(Session& session, const std::string& name,
        left > io::Duration::zero(); left -= kVolumePollPause) {
     const auto answer = AskForVolumes(session, name, {});
     const auto volume =
-        std::ranges::find(answer.volumes, name, &client::VolumeRecord::name);
-    if (volume == answer.volumes.end()) break;
-    if (!volume->reason.empty())
+        std::ranges::find(answer.volumes(), name, &answers::Volume::name);
+    if (volume == answer.volumes().end()) break;
+    if (!volume->reason().empty())
       session.Because({client::kCopyFailedCode})
-          .Fail(Printable(volume->reason));
-    if (volume->state != "creating")
+          .Fail(Printable(volume->reason()));
+    if (volume->state() != "creating")
       return session.Show(
-          answer.source,
-          {Printable(absl::StrCat("created ", name, " on ", volume->host))});
+          client::SourceOf(answer),
+          {Printable(absl::StrCat("created ", name, " on ", HostOf(*volume)))});
     session.Sleep(kVolumePollPause);
   }
   session.Because({client::kSilentHostCode})
@@ -552,7 +554,7 @@ std::vector<std::string> VolumeLinesOf(Session& session,
   const auto answer = MeasureVolumes(session, id);
   // The original Marathon does not have the route.
   if (absl::IsNotFound(answer.status()) ||
-      (answer.ok() && answer->volumes.empty()))
+      (answer.ok() && answer->volumes().empty()))
     return {};
   return VolumeTable(WithHostNames(session, session.Check(answer)));
 }

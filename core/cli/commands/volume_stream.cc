@@ -8,6 +8,9 @@
 #include "core/cli/commands/host_names.h"
 #include "core/cli/deploy/deployer.h"
 #include "core/definitions/json/object.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/refusal.h"
 #include "core/protocol/problems/remedies.h"
 
@@ -17,7 +20,7 @@ VolumeStream::VolumeStream(Session& session, const Request& request)
     : session_(session),
       path_("/v2/quorate/transfers" + client::IdPath(request.volume)),
       heard_(session.clock().Now()) {
-  const auto started = session.AskMarathon<client::TransferList>(
+  const auto started = session.AskMarathon<answers::TransferList>(
       {.method = "POST",
        .target = absl::StrCat("/v2/quorate/", request.kind, "s",
                               client::IdPath(request.volume)),
@@ -28,42 +31,43 @@ VolumeStream::VolumeStream(Session& session, const Request& request)
          if (request.stop) out.Put("stop", true);
          if (request.live) out.Put("live", true);
        })});
-  if (session.Check(started).transfers.empty())
+  if (session.Check(started).transfers().empty())
     session.Fail("Marathon's answer names no transfer");
-  transfer_ = started->transfers.front();
+  transfer_ = started->transfers(0);
 }
 
 void VolumeStream::Poll() {
   session_.Sleep(Deployer::kPollInterval);
   const auto answer =
-      session_.AskMarathon<client::TransferList>({.target = path_});
+      session_.AskMarathon<answers::TransferList>({.target = path_});
   if (absl::IsUnavailable(answer.status()) &&
       session_.clock().Now() - heard_ < Deployer::kMaxOutage)
     return;
   const auto list = session_.Check(answer);
   heard_ = session_.clock().Now();
-  const auto found =
-      std::ranges::find(list.transfers, transfer_.id, &client::Transfer::id);
-  if (found == list.transfers.end())
+  const auto found = std::ranges::find(list.transfers(), transfer_.id(),
+                                       &answers::Transfer::id);
+  if (found == list.transfers().end())
     session_.Fail(
         "Marathon has forgotten the transfer; see 'mesos volume list'");
-  if (found->step != transfer_.step && !found->ended())
-    session_.Progress(Printable(found->volume + ": " + found->step));
+  if (found->step() != transfer_.step() && !HasEnded(*found))
+    session_.Progress(Printable(found->volume() + ": " + found->step()));
   transfer_ = *found;
-  if (transfer_.state != "failed") return;
-  session_.Because(transfer_.codes)
-      .Fail(
-          Printable(absl::StrCat(transfer_.volume,
-                                 transfer_.switched ? " has the new data, but "
-                                                    : " is unchanged: ",
-                                 transfer_.error)),
-          Session::kFailed);
+  if (transfer_.state() != "failed") return;
+  session_.Because(answers::ToVector(transfer_.codes()))
+      .Fail(Printable(absl::StrCat(transfer_.volume(),
+                                   transfer_.switched()
+                                       ? " has the new data, but "
+                                       : " is unchanged: ",
+                                   transfer_.error())),
+            Session::kFailed);
 }
 
 TaskSummary VolumeStream::AwaitTask() {
-  const TaskQuery query = {.task = absl::StrCat("quorate-volume.", transfer_.id,
-                                                ".", transfer_.kind)};
-  while (!transfer_.ended()) {
+  const TaskQuery query = {.task =
+                               absl::StrCat("quorate-volume.", transfer_.id(),
+                                            ".", transfer_.kind())};
+  while (!HasEnded(transfer_)) {
     Poll();
     const auto state = FetchState(session_);
     if (!state.ok()) Cancel(state.status().message());
@@ -74,16 +78,16 @@ TaskSummary VolumeStream::AwaitTask() {
   session_.Fail("another command has completed the transfer");
 }
 
-client::Transfer VolumeStream::AwaitEnd() {
-  while (!transfer_.ended()) Poll();
-  std::string text = absl::StrCat(transfer_.kind, "ed ", transfer_.volume);
-  if (transfer_.switched)
-    absl::StrAppend(&text, " on ", session_.HostName(transfer_.to));
-  if (transfer_.switched && !transfer_.source.empty())
+answers::Transfer VolumeStream::AwaitEnd() {
+  while (!HasEnded(transfer_)) Poll();
+  std::string text = absl::StrCat(transfer_.kind(), "ed ", transfer_.volume());
+  if (transfer_.switched())
+    absl::StrAppend(&text, " on ", session_.HostName(transfer_.to()));
+  if (transfer_.switched() && !transfer_.source().empty())
     text += problems::AdviceUnless(
-        ObstaclesOfAgent(session_, transfer_.source_agent),
+        ObstaclesOfAgent(session_, transfer_.source_agent_id()),
         "; $ returns to its former data", problems::Remedy::kReturnToCopy,
-        transfer_.volume, transfer_.source);
+        transfer_.volume(), transfer_.source());
   session_.Progress(Printable(text));
   return transfer_;
 }
@@ -96,7 +100,7 @@ void VolumeStream::Cancel(absl::string_view reason) {
     session_.Note(absl::StrCat("the transfer will end by itself: ",
                                cancelled.status().message()));
   session_.Fail(
-      absl::StrCat(Printable(transfer_.volume), " is unchanged: ", reason),
+      absl::StrCat(Printable(transfer_.volume()), " is unchanged: ", reason),
       Session::kFailed);
 }
 

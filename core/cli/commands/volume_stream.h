@@ -10,7 +10,7 @@
 
 #include "core/cli/commands/session.h"
 #include "core/cli/workloads/task_selection.h"
-#include "core/protocol/client/transfers.h"
+#include "core/protocol/answers/volumes.pb.h"
 
 namespace quorate::cli::commands {
 
@@ -30,7 +30,7 @@ class VolumeStream {
   VolumeStream(Session& session, const Request& request);
 
   TaskSummary AwaitTask();
-  client::Transfer AwaitEnd();
+  answers::Transfer AwaitEnd();
   [[noreturn]] void Cancel(absl::string_view reason);
 
  private:
@@ -38,7 +38,7 @@ class VolumeStream {
 
   Session& session_;
   const std::string path_;
-  client::Transfer transfer_;
+  answers::Transfer transfer_;
   io::Instant heard_;
 };
 

@@ -16,6 +16,10 @@
 #include "core/definitions/spec/file_mounts.h"
 #include "core/definitions/spec/id.h"
 #include "core/definitions/spec/resolved_image.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/causes.h"
 #include "core/protocol/problems/remedies.h"
 #include "core/protocol/wire/built_images.h"
@@ -55,37 +59,45 @@ std::string Gist(const std::string& line) {
   return absl::StrCat(line.substr(0, end), reason);
 }
 
-bool CannotRun(const client::AppSummary& app) {
-  return !app.obstacle.empty() || app.status == "Unsupported";
+std::vector<answers::AppSummary> AppsOf(
+    const answers::DeploymentProgress& progress) {
+  std::vector<answers::AppSummary> apps;
+  for (const answers::DeploymentAction& action : progress.actions())
+    apps.push_back(action.app());
+  return apps;
 }
 
-bool AwaitsPromotion(const client::AppSummary& app) {
-  return app.canary && app.canary->state == "held" &&
-         !app.canary->promote_after_seconds;
+bool CannotRun(const answers::AppSummary& app) {
+  return !app.obstacle().empty() || app.status() == "Unsupported";
 }
 
-std::string ObstacleLine(const client::AppSummary& app) {
-  if (app.obstacle.empty()) return SummaryLine(app);
-  return absl::StrCat(Printable(app.id), ": ", Printable(app.obstacle));
+bool AwaitsPromotion(const answers::AppSummary& app) {
+  return app.canary().state() == "held" &&
+         !app.canary().has_promote_after_seconds();
 }
 
-bool HasFailedVerdict(const client::AppSummary& app) {
-  return app.verdict && app.verdict->state == "failed";
+std::string ObstacleLine(const answers::AppSummary& app) {
+  if (app.obstacle().empty()) return SummaryLine(app);
+  return absl::StrCat(Printable(app.id()), ": ", Printable(app.obstacle()));
+}
+
+bool HasFailedVerdict(const answers::AppSummary& app) {
+  return app.verdict().state() == "failed";
 }
 
 // For an app that the command has not changed. A service that has worked, and
 // failed later, does not turn the success of other changes into a failure.
-bool IsNotInEffect(const client::AppSummary& app, bool has_changed_others) {
-  if (CannotRun(app) || app.outdated > 0) return true;
-  if (has_changed_others && app.has_worked.value_or(false)) return false;
-  return app.status == "Failed" ||
-         (app.unsettled > 0 && (!has_changed_others || app.has_worked));
+bool IsNotInEffect(const answers::AppSummary& app, bool has_changed_others) {
+  if (CannotRun(app) || app.outdated() > 0) return true;
+  if (has_changed_others && app.has_worked()) return false;
+  return app.status() == "Failed" ||
+         (app.unsettled() > 0 && (!has_changed_others || app.has_has_worked()));
 }
 
 // A change can succeed without mending an earlier fault.
-std::vector<std::string> WarningsWithFault(const client::AppSummary& app) {
+std::vector<std::string> WarningsWithFault(const answers::AppSummary& app) {
   std::vector<std::string> lines = WarningLines(app);
-  if (HasFailedVerdict(app) && !app.reason.empty())
+  if (HasFailedVerdict(app) && !app.reason().empty())
     lines.push_back("warning: " + SummaryLine(app));
   return lines;
 }
@@ -231,14 +243,6 @@ bool HasTwoWriters(const Value& dry_run) {
   return std::ranges::any_of(dry_run["warnings"].items(), WarnsOfTwoWriters);
 }
 
-struct Deployer::Uploaded {
-  static constexpr char kSubject[] = "Marathon's answer to the upload";
-
-  std::string digest;
-
-  void Read(const client::Field& in) { in.Required("digest", digest); }
-};
-
 Deployer::Deployer(io::Clock& clock, client::FrameworkClient& client,
                    DefinitionFile file, DeployOptions options, Print print,
                    Done done)
@@ -300,7 +304,7 @@ void Deployer::Preview() {
   if (options_.preview_heeds_locks)
     query += options_.force ? "&force=true" : "&force=false";
   client_.Read(Put(file_, options_, query),
-               Then(&Deployer::OnPreview, &Deployer::Preview));
+               Then<client::DryRun>(&Deployer::OnPreview, &Deployer::Preview));
 }
 
 void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
@@ -354,7 +358,7 @@ void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
                                                                   : Submit();
 }
 
-void Deployer::OnUploaded(const client::Answer<Uploaded>& /*answer*/) {
+void Deployer::OnUploaded(const answers::Upload& /*answer*/) {
   to_upload_.pop_back();
   Submit();
 }
@@ -366,13 +370,14 @@ void Deployer::Submit() {
         {.method = "POST",
          .target = "/v2/quorate/files" + client::IdPath(files.app_id),
          .body = options_.uploads->at(files.digest)},
-        Then(&Deployer::OnUploaded, &Deployer::Preview));
+        Then<answers::Upload>(&Deployer::OnUploaded, &Deployer::Preview));
   }
   submitted_ = true;
-  client_.Write(Put(file_, options_,
-                    absl::StrCat(options_.force ? "force=true" : "force=false",
-                                 options_.verify ? "&verify=true" : "")),
-                Then(&Deployer::OnSubmitted, &Deployer::Preview));
+  client_.Write(
+      Put(file_, options_,
+          absl::StrCat(options_.force ? "force=true" : "force=false",
+                       options_.verify ? "&verify=true" : "")),
+      Then<client::AcceptedChange>(&Deployer::OnSubmitted, &Deployer::Preview));
 }
 
 void Deployer::OnSubmitted(
@@ -393,14 +398,15 @@ void Deployer::Follow(absl::string_view deployment_id) {
 }
 
 void Deployer::Inspect() {
-  client_.Read(SummariesRequest(),
-               Then(&Deployer::OnInspected, &Deployer::Inspect));
+  client_.Read(
+      SummariesRequest(),
+      Then<answers::AppList>(&Deployer::OnInspected, &Deployer::Inspect));
 }
 
-void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
-  result_.apps = answer.apps;
+void Deployer::OnInspected(const answers::AppList& answer) {
+  result_.apps = answers::ToVector(answer.apps());
   std::vector<std::string> lines;
-  for (const client::AppSummary& app : answer.apps) {
+  for (const answers::AppSummary& app : answer.apps()) {
     if (!IsInFile(app)) continue;
     std::ranges::copy(
         success_.empty() ? WarningLines(app) : WarningsWithFault(app),
@@ -408,20 +414,21 @@ void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
   }
   Warn(lines);
   // Another deployment may wait for the one that is held, and would never end.
-  std::vector<client::AppSummary> apps = answer.apps;
+  std::vector<answers::AppSummary> apps = answers::ToVector(answer.apps());
   std::ranges::stable_partition(apps, AwaitsPromotion);
-  for (const client::AppSummary& app : apps) {
-    if (!IsInFile(app) || (!success_.empty() && Changes(preview_, app.id)))
+  for (const answers::AppSummary& app : apps) {
+    if (!IsInFile(app) || (!success_.empty() && Changes(preview_, app.id())))
       continue;
-    if (!app.deployment_id.empty()) {
-      following_ = result_.deployment_id = Printable(app.deployment_id);
+    if (!app.deployment_id().empty()) {
+      following_ = result_.deployment_id = Printable(app.deployment_id());
       print_(absl::StrCat("the definition is stored already; deployment ",
                           following_, " is running"));
       return options_.detach ? Finish(Kind::kSucceeded, "not waiting") : Poll();
     }
-    if (app.status.empty()) {
-      const absl::Status error = client::NotUnderstood(
-          client::AppList::kSubject, "an app's 'status' is missing");
+    if (app.status().empty()) {
+      const absl::Status error =
+          client::NotUnderstood(client::SubjectOf<answers::AppList>(),
+                                "an app's 'status' is missing");
       return Finish(Kind::kError, std::string(error.message()));
     }
     if (IsNotInEffect(app, !success_.empty())) {
@@ -429,7 +436,7 @@ void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
                     absl::StrCat("the definition is stored already, but is not "
                                  "in effect; correct it or restart the app: ",
                                  ObstacleLine(app)),
-                    {client::kNotRunningCode, "app=" + app.id});
+                    {client::kNotRunningCode, "app=" + app.id()});
     }
   }
   if (FailIfScaledInVain()) return;
@@ -444,7 +451,7 @@ void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
 void Deployer::Recheck() {
   client_.Read(
       Put(file_, {.keep_instances = options_.keep_instances}, "dryRun=true"),
-      Then(&Deployer::OnRechecked, &Deployer::Recheck));
+      Then<client::DryRun>(&Deployer::OnRechecked, &Deployer::Recheck));
 }
 
 void Deployer::OnRechecked(const client::Answer<client::DryRun>& dry_run) {
@@ -468,53 +475,54 @@ void Deployer::OnRechecked(const client::Answer<client::DryRun>& dry_run) {
 void Deployer::Poll() {
   client_.Read(
       Get(absl::StrCat("/v2/quorate/deployments", client::IdPath(following_))),
-      Then(&Deployer::OnProgress, &Deployer::Poll));
+      Then<answers::DeploymentProgress>(&Deployer::OnProgress,
+                                        &Deployer::Poll));
 }
 
-void Deployer::OnProgress(
-    const client::Answer<client::DeploymentProgress>& progress) {
-  if (!progress.is_running()) {
-    for (const Value& id : progress.source["awaitedBy"].items())
-      result_.awaited_by.push_back(Printable(id.AsString()));
+void Deployer::OnProgress(const answers::DeploymentProgress& progress) {
+  if (HasEnded(progress)) {
+    for (const std::string& id : progress.awaited_by())
+      result_.awaited_by.push_back(Printable(id));
     return OnOutcome(progress);
   }
-  const std::string step = absl::StrCat("step ", progress.current_step, "/",
-                                        progress.total_steps, " ");
+  const auto actions = AppsOf(progress);
+  const std::string step = absl::StrCat("step ", progress.current_step(), "/",
+                                        progress.total_steps(), " ");
   std::vector<std::string> lines;
-  for (const client::AppSummary& app : progress.actions)
+  for (const answers::AppSummary& app : actions)
     std::ranges::copy(WarningLines(app), std::back_inserter(lines));
   Warn(lines);
-  for (const client::AppSummary& app : progress.actions) {
+  for (const answers::AppSummary& app : actions) {
     if (CannotRun(app)) {
       return Finish(
           Kind::kFailed,
           absl::StrCat("the definition is stored, but cannot run: ",
                        ObstacleLine(app)),
-          {client::kNoRoomCode, client::kNotRunningCode, "app=" + app.id});
+          {client::kNoRoomCode, client::kNotRunningCode, "app=" + app.id()});
     }
-    if (AwaitsPromotion(app) && app.canary->stable_fails) {
+    if (AwaitsPromotion(app) && app.canary().stable_fails()) {
       return Finish(Kind::kFailed,
-                    absl::StrCat("the stable version of ", Printable(app.id),
+                    absl::StrCat("the stable version of ", Printable(app.id()),
                                  " fails, but its canaries are healthy; 'mesos "
                                  "promote' replaces it with theirs"),
-                    {client::kInstanceFailedCode, "app=" + app.id});
+                    {client::kInstanceFailedCode, "app=" + app.id()});
     }
     const std::string line = absl::StrCat(step, SummaryLine(app));
-    if (IsNews(Printable(app.id),
-               absl::StrCat(Gist(line), app.verdict ? app.verdict->port : 0)))
+    if (IsNews(Printable(app.id()),
+               absl::StrCat(Gist(line), app.verdict().port())))
       options_.on_progress
-          ? options_.on_progress(progress.current_step, app.id, line)
+          ? options_.on_progress(progress.current_step(), app.id(), line)
           : print_(line);
-    ReportCrash(app, progress.source["version"].AsString());
+    ReportCrash(app, progress.version());
     // An app with a warning may lack one of its routes.
-    if (app.answers_at.empty() || !app.warnings.empty()) continue;
+    if (app.answers_at().empty() || !app.warnings().empty()) continue;
     const std::string answers = Printable(absl::StrCat(
-        app.id, " answers at ", absl::StrJoin(app.answers_at, ", ")));
+        app.id(), " answers at ", absl::StrJoin(app.answers_at(), ", ")));
     Report(answers, "", answers);
   }
-  const std::vector<client::AppSummary>& actions = progress.actions;
-  const auto is_busy = [](const client::AppSummary& app) {
-    return !AwaitsPromotion(app) && !app.reason.empty();
+
+  const auto is_busy = [](const answers::AppSummary& app) {
+    return !AwaitsPromotion(app) && !app.reason().empty();
   };
   if (std::ranges::any_of(actions, AwaitsPromotion) &&
       std::ranges::none_of(actions, is_busy)) {
@@ -528,36 +536,36 @@ void Deployer::OnProgress(
 }
 
 bool Deployer::HasFinishedOwnPart(
-    const client::Answer<client::DeploymentProgress>& progress) const {
-  const absl::string_view began = progress.source["version"].AsString();
+    const answers::DeploymentProgress& progress) const {
+  const absl::string_view began = progress.version();
   // A launch of the stable version beside canaries has no reason.
-  const auto is_awaited = [this](const client::AppSummary& app) {
-    return IsInFile(app) && (!app.reason.empty() || app.outdated > 0 ||
-                             app.running != app.instances);
+  const auto is_awaited = [this](const answers::AppSummary& app) {
+    return IsInFile(app) && (!app.reason().empty() || app.outdated() > 0 ||
+                             app.running() != app.instances());
   };
   return failure_.empty() && !began.empty() && began < accepted_version_ &&
-         std::ranges::none_of(progress.actions, is_awaited);
+         std::ranges::none_of(AppsOf(progress), is_awaited);
 }
 
 // Marathon's timestamps are ordered like their texts.
-void Deployer::ReportCrash(const client::AppSummary& app,
+void Deployer::ReportCrash(const answers::AppSummary& app,
                            absl::string_view since) {
-  const std::optional<client::TaskFailure>& last = app.last_failure;
-  if (options_.on_crash && failure_.empty() && last &&
-      last->state == "TASK_FAILED" && !since.empty() &&
-      last->timestamp >= since && crashed_.insert(app.id).second)
-    options_.on_crash(*last);
+  const answers::TaskFailure& last = app.last_task_failure();
+  if (options_.on_crash && failure_.empty() && last.state() == "TASK_FAILED" &&
+      !since.empty() && last.timestamp() >= since &&
+      crashed_.insert(app.id()).second)
+    options_.on_crash(last);
 }
 
-void Deployer::OnOutcome(const client::DeploymentProgress& outcome) {
-  const std::string state = Printable(outcome.state);
-  const std::string reason = Printable(outcome.reason);
+void Deployer::OnOutcome(const answers::DeploymentProgress& outcome) {
+  const std::string state = Printable(outcome.state());
+  const std::string reason = Printable(outcome.reason());
   const std::string ending =
       absl::StrCat(state == "cancelled" ? "was " : "", state,
                    reason.empty() ? "" : ": ", reason);
-  if (state != "succeeded" && !outcome.task_id.empty()) {
-    result_.task_id = outcome.task_id;
-    result_.agent_id = outcome.agent_id;
+  if (state != "succeeded" && !outcome.task_id().empty()) {
+    result_.task_id = outcome.task_id();
+    result_.agent_id = outcome.agent_id();
   }
   if (!failure_.empty()) {
     return Finish(Kind::kFailed, absl::StrCat(failure_, "; the rollback ",
@@ -570,12 +578,12 @@ void Deployer::OnOutcome(const client::DeploymentProgress& outcome) {
     success_ = std::move(message);
     return Inspect();
   }
-  std::ranges::copy(outcome.codes, std::back_inserter(result_.codes));
-  if (outcome.rollback_id.empty()) {
+  std::ranges::copy(outcome.codes(), std::back_inserter(result_.codes));
+  if (outcome.rollback_id().empty()) {
     return Finish(Kind::kFailed, std::move(message));
   }
   failure_ = std::move(message);
-  following_ = Printable(outcome.rollback_id);
+  following_ = Printable(outcome.rollback_id());
   print_(absl::StrCat("rolling back in deployment ", following_));
   Poll();
 }
@@ -584,7 +592,7 @@ void Deployer::Conclude(std::string message) {
   deadline_.Cancel();
   client_.Read(SummariesRequest(), [this, message = std::move(message)](
                                        const absl::StatusOr<Value>& body) {
-    const auto answer = client::Decode<client::AppList>(body);
+    const auto answer = client::Decode<answers::AppList>(body);
     // The warnings of a definition that a dry run would change are out of date.
     std::set<absl::string_view> replaced;
     if (options_.dry_run) {
@@ -593,10 +601,10 @@ void Deployer::Conclude(std::string message) {
       }
     }
     if (answer.ok()) {
-      result_.apps = answer->apps;
+      result_.apps = answers::ToVector(answer->apps());
       std::vector<std::string> lines;
-      for (const client::AppSummary& app : answer->apps) {
-        if (IsInFile(app) && !replaced.contains(app.id))
+      for (const answers::AppSummary& app : answer->apps()) {
+        if (IsInFile(app) && !replaced.contains(app.id()))
           std::ranges::copy(WarningsWithFault(app), std::back_inserter(lines));
       }
       Warn(lines);
@@ -615,16 +623,16 @@ bool Deployer::FailIfScaledInVain() {
   if (!options_.verify || options_.dry_run) return false;
   const bool repeats_scaling =
       file_.method == "PATCH" && preview_.changes.empty();
-  for (const client::AppSummary& app : result_.apps) {
+  for (const answers::AppSummary& app : result_.apps) {
     if (!IsInFile(app) || !HasFailedVerdict(app) ||
-        !app.deployment_id.empty() ||
-        !(repeats_scaling || AddsInstances(preview_, app.id)))
+        !app.deployment_id().empty() ||
+        !(repeats_scaling || AddsInstances(preview_, app.id())))
       continue;
     Finish(Kind::kFailed,
            "the number of instances is stored, but the service does not "
            "work: " +
                SummaryLine(app),
-           {client::kNotRunningCode, "app=" + app.id});
+           {client::kNotRunningCode, "app=" + app.id()});
     return true;
   }
   return false;
@@ -652,9 +660,9 @@ http::Request Deployer::SummariesRequest() const {
   return Get(absl::StrCat("/v2/quorate/apps", path));
 }
 
-bool Deployer::IsInFile(const client::AppSummary& app) const {
+bool Deployer::IsInFile(const answers::AppSummary& app) const {
   return std::ranges::any_of(file_.ids, [&](const std::string& id) {
-    return marathon::IsWithin(app.id, id);
+    return marathon::IsWithin(app.id(), id);
   });
 }
 

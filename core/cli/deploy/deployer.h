@@ -19,9 +19,14 @@
 
 #include "core/base/json/value.h"
 #include "core/cli/deploy/definition_file.h"
+#include "core/protocol/answers/apps.pb.h"
 #include "core/protocol/client/deployments.h"
 #include "core/protocol/client/framework_client.h"
 #include "io/clock.h"
+
+namespace quorate::answers {
+class Upload;
+}
 
 namespace quorate::cli {
 
@@ -52,7 +57,7 @@ struct DeployOptions {
   std::function<bool(absl::string_view question)> confirm = nullptr;
   // If set, it is told of the first crash of each app while the deployment goes
   // on.
-  std::function<void(const client::TaskFailure&)> on_crash = nullptr;
+  std::function<void(const answers::TaskFailure&)> on_crash = nullptr;
   // If set, it gets the lines about each app's progress, instead of `print`.
   std::function<void(int64_t step, const std::string& id,
                      const std::string& line)>
@@ -80,8 +85,8 @@ struct DeployResult {
   std::string agent_id = {};
   // The older deployments that go on now that this one has ended.
   std::vector<std::string> awaited_by = {};
-  std::vector<client::AppSummary> apps = {};  // As Marathon showed them last.
-  std::vector<std::string> codes = {};        // See client/causes.h.
+  std::vector<answers::AppSummary> apps = {};  // As Marathon showed them last.
+  std::vector<std::string> codes = {};         // See client/causes.h.
 };
 
 // Marathon cannot tell a second database from a second worker, so it only
@@ -105,31 +110,29 @@ class Deployer {
            DefinitionFile file, DeployOptions options, Print print, Done done);
 
  private:
-  struct Uploaded;
   using Step = void (Deployer::*)();
   template <typename T>
-  using OnAnswer = void (Deployer::*)(const client::Answer<T>&);
+  using OnAnswer = void (Deployer::*)(const client::Decoded<T>&);
 
   void Preview();
   void OnPreview(const client::Answer<client::DryRun>& dry_run);
   // Uploads the missing files one by one, and then sends the definitions.
   void Submit();
-  void OnUploaded(const client::Answer<Uploaded>& answer);
+  void OnUploaded(const answers::Upload& answer);
   void OnSubmitted(const client::Answer<client::AcceptedChange>& answer);
   void Inspect();
-  void OnInspected(const client::Answer<client::AppList>& answer);
+  void OnInspected(const answers::AppList& answer);
   // Fails if another deployment has undone the file's unchanged definitions.
   void Recheck();
   void OnRechecked(const client::Answer<client::DryRun>& dry_run);
   void Follow(absl::string_view deployment_id);
   void Poll();
-  void OnProgress(const client::Answer<client::DeploymentProgress>& progress);
-  void ReportCrash(const client::AppSummary& app, absl::string_view since);
+  void OnProgress(const answers::DeploymentProgress& progress);
+  void ReportCrash(const answers::AppSummary& app, absl::string_view since);
   // True if the change has joined an earlier deployment, and need not wait for
   // the rest of that.
-  bool HasFinishedOwnPart(
-      const client::Answer<client::DeploymentProgress>& progress) const;
-  void OnOutcome(const client::DeploymentProgress& outcome);
+  bool HasFinishedOwnPart(const answers::DeploymentProgress& progress) const;
+  void OnOutcome(const answers::DeploymentProgress& outcome);
   // Prints the warnings of the file's stored apps, and then finishes.
   void Conclude(std::string message);
   // Returns true if it has finished.
@@ -138,7 +141,7 @@ class Deployer {
   // Names the apps of an array by their ids instead of their positions.
   std::string WithIds(absl::string_view error) const;
   http::Request SummariesRequest() const;
-  bool IsInFile(const client::AppSummary& app) const;
+  bool IsInFile(const answers::AppSummary& app) const;
   void Announce(const client::DryRun& dry_run);
   // Prints those warnings that have not been printed yet.
   void Warn(const std::vector<std::string>& lines);

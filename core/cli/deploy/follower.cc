@@ -5,52 +5,53 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/wire/built_images.h"
 #include "core/protocol/wire/followers.h"
 
 namespace quorate::cli::follow {
 
-bool ShouldBegin(const client::Source& source, const std::string& head,
+bool ShouldBegin(const answers::Source& source, const std::string& head,
                  std::optional<io::Duration> silence, bool is_pushed) {
-  if (source.state == "waiting") return true;
-  if (source.hold || source.is_busy) return false;
-  if (head == source.commit) return is_pushed && source.retries && !silence;
+  if (source.state() == "waiting") return true;
+  if (source.hold() || source.busy()) return false;
+  if (head == source.commit()) return is_pushed && source.retries() && !silence;
   // Frequent pushes must not keep every build from finishing.
   return !silence || *silence >= kSilenceOfHungBuild;
 }
 
-bool NeedsWork(const client::Source& source) {
-  return source.state == "planning" ||
-         (source.state == "deploying" && !source.is_submitted);
+bool NeedsWork(const answers::Source& source) {
+  return source.state() == "planning" ||
+         (source.state() == "deploying" && !source.has_deployment_id());
 }
 
-Workspace::Remote RemoteOf(const client::Source& source) {
-  return {source.repository, source.branch, source.known_hosts};
+Workspace::Remote RemoteOf(const answers::Source& source) {
+  return {source.repository(), source.branch(), source.known_hosts()};
 }
 
-Workspace::Deployment DeploymentOf(const client::Source& source,
+Workspace::Deployment DeploymentOf(const answers::Source& source,
                                    const Identity& identity) {
   std::vector<std::string> flags = {
       "--project=" + identity.project, "--force", "--remove-orphans",
-      absl::StrCat("--source-request=", source.request)};
+      absl::StrCat("--source-request=", source.request())};
   // Without either flag, a service that also names an image keeps pulling it,
   // as it did for a team that could not build.
-  if (source.builds) {
+  if (source.builds()) {
     flags.push_back(absl::StrCat("--registry=", wire::kBuiltRegistry));
   } else if (!identity.is_confined) {
     flags.emplace_back("--no-build");
   }
-  if (!source.commit.empty()) flags.push_back("--commit=" + source.commit);
-  if (source.hold) flags.emplace_back("--dry-run");
-  if (source.replaces_volumes) flags.emplace_back("--replace-volumes");
+  if (!source.commit().empty()) flags.push_back("--commit=" + source.commit());
+  if (source.hold()) flags.emplace_back("--dry-run");
+  if (source.replace_volumes()) flags.emplace_back("--replace-volumes");
   return {.remote = RemoteOf(source),
-          .commit = source.commit,
-          .file = source.file,
-          .path = source.path,
-          .variables = source.variables,
+          .commit = source.commit(),
+          .file = source.file(),
+          .path = source.path(),
+          .variables = source.variables(),
           .flags = std::move(flags),
-          .cpus = source.cpus,
-          .mem = source.mem};
+          .cpus = source.cpus(),
+          .mem = source.mem()};
 }
 
 void LogTail::Append(absl::string_view bytes) {

@@ -12,8 +12,11 @@
 
 #include "absl/strings/string_view.h"
 #include "core/cli/deploy/workspace.h"
-#include "core/protocol/client/sources.h"
 #include "io/clock.h"
+
+namespace quorate::answers {
+class Source;
+}  // namespace quorate::answers
 
 namespace quorate::cli::follow {
 
@@ -29,14 +32,14 @@ inline constexpr io::Duration kSilenceOfHungBuild = std::chrono::minutes(2);
 
 // Whether `head` is the commit to work on now. `silence` is that of the running
 // `mesos deploy`, if any. `is_pushed` is set after a call of the hook.
-bool ShouldBegin(const client::Source& source, const std::string& head,
+bool ShouldBegin(const answers::Source& source, const std::string& head,
                  std::optional<io::Duration> silence, bool is_pushed);
 
 // Whether the source's commit still needs `mesos deploy`.
-bool NeedsWork(const client::Source& source);
+bool NeedsWork(const answers::Source& source);
 
-Workspace::Remote RemoteOf(const client::Source& source);
-Workspace::Deployment DeploymentOf(const client::Source& source,
+Workspace::Remote RemoteOf(const answers::Source& source);
+Workspace::Deployment DeploymentOf(const answers::Source& source,
                                    const Identity& identity);
 
 // The last wire::kSourceLogBytes of some output, from the start of a line if

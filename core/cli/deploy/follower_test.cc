@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/wire/followers.h"
 
 namespace quorate::cli::follow {
@@ -10,23 +11,29 @@ namespace {
 using namespace std::chrono_literals;
 
 TEST(ShouldBegin, FollowsTheTable) {
-  const client::Source building = {.state = "deploying", .commit = "a"};
-  const client::Source submitted = {
-      .state = "deploying", .commit = "a", .is_submitted = true};
-  client::Source busy = submitted;
-  busy.is_busy = true;
-  const client::Source failed = {.state = "failed", .commit = "a"};
-  client::Source retried = failed;
-  retried.retries = true;
+  const auto in_state = [](const char* state, const char* commit) {
+    answers::Source source;
+    source.set_state(state);
+    source.set_commit(commit);
+    return source;
+  };
+  const answers::Source building = in_state("deploying", "a");
+  answers::Source submitted = building;
+  submitted.set_deployment_id("d");
+  answers::Source busy = submitted;
+  busy.set_busy(true);
+  const answers::Source failed = in_state("failed", "a");
+  answers::Source retried = failed;
+  retried.set_retries(true);
   const struct {
     const char* name;
-    client::Source source;
+    answers::Source source;
     const char* head;
     std::optional<io::Duration> silence;
     bool is_pushed;
     bool begins;
   } rows[] = {
-      {"a new request", {.state = "waiting"}, "", {}, false, true},
+      {"a new request", in_state("waiting", ""), "", {}, false, true},
       {"a correction", failed, "b", {}, false, true},
       {"a build that advances", building, "b", 10s, true, false},
       {"a build that hangs", building, "b", 3min, false, true},

@@ -9,6 +9,8 @@
 #include "core/base/text/table.h"
 #include "core/definitions/json/diff.h"
 #include "core/definitions/json/text.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/answers/lists.h"
 #include "core/protocol/problems/remedies.h"
 
 namespace quorate::cli {
@@ -30,16 +32,16 @@ std::vector<std::string> WarningsAbout(const std::string& id,
 }
 
 // Empty if the app has no check, or only that of an image without one.
-std::string HealthyCountText(const client::AppSummary& app) {
-  const int64_t passed = app.healthy - app.unchecked;
-  return !app.has_health_checks || (app.unchecked > 0 && passed <= 0)
+std::string HealthyCountText(const answers::AppSummary& app) {
+  const int64_t passed = app.healthy() - app.unchecked();
+  return !app.has_health_checks() || (app.unchecked() > 0 && passed <= 0)
              ? ""
              : absl::StrCat(passed);
 }
 
-std::string NoteOf(const client::AppSummary& app) {
-  std::string note = Printable(app.reason);
-  const size_t count = app.warnings.size();
+std::string NoteOf(const answers::AppSummary& app) {
+  std::string note = Printable(app.reason());
+  const size_t count = app.warnings().size();
   if (count == 0) return note;
   return absl::StrCat(count, count == 1 ? " warning" : " warnings", " below",
                       note.empty() ? "" : "; ", note);
@@ -47,7 +49,7 @@ std::string NoteOf(const client::AppSummary& app) {
 
 }  // namespace
 
-std::vector<std::string> AppsLines(const client::AppList& answer) {
+std::vector<std::string> AppsLines(const answers::AppList& answer) {
   constexpr auto kRight = Table::Align::kRight;
   Table table({{"ID"},
                {"KIND"},
@@ -55,23 +57,24 @@ std::vector<std::string> AppsLines(const client::AppList& answer) {
                {"RUNNING", kRight},
                {"HEALTHY", kRight},
                {"NOTE"}});
-  for (const client::AppSummary& app : answer.apps) {
-    table.Add({Printable(app.id), Printable(app.kind), Printable(app.status),
-               app.status.empty()
+  for (const answers::AppSummary& app : answer.apps()) {
+    table.Add({Printable(app.id()), Printable(app.kind()),
+               Printable(app.status()),
+               app.status().empty()
                    ? "?"
-                   : absl::StrCat(app.running, "/", app.instances),
+                   : absl::StrCat(app.running(), "/", app.instances()),
                HealthyCountText(app), NoteOf(app)});
   }
   std::vector<std::string> lines = table.Lines();
-  for (const client::AppSummary& app : answer.apps) {
+  for (const answers::AppSummary& app : answer.apps()) {
     for (std::string& line : WarningLines(app))
       lines.push_back(std::move(line));
   }
   return lines;
 }
 
-std::vector<std::string> WarningLines(const client::AppSummary& app) {
-  return WarningsAbout(app.id, app.warnings);
+std::vector<std::string> WarningLines(const answers::AppSummary& app) {
+  return WarningsAbout(app.id(), answers::ToVector(app.warnings()));
 }
 
 std::vector<std::string> WarningLines(const client::Change& change) {
@@ -168,21 +171,23 @@ std::vector<std::string> StepLines(const client::DryRun& dry_run) {
   return lines;
 }
 
-std::string SummaryLine(const client::AppSummary& summary) {
-  std::string line = absl::StrCat(Printable(summary.id), ": ", summary.running,
-                                  " of ", summary.instances, " running");
+std::string SummaryLine(const answers::AppSummary& summary) {
+  std::string line =
+      absl::StrCat(Printable(summary.id()), ": ", summary.running(), " of ",
+                   summary.instances(), " running");
   if (const std::string count = HealthyCountText(summary); !count.empty()) {
     absl::StrAppend(&line, ", ", count, " healthy");
   }
-  for (const auto& [count, word] : {std::pair(summary.unhealthy, "unhealthy"),
-                                    std::pair(summary.staged, "staged"),
-                                    std::pair(summary.outdated, "outdated")}) {
+  for (const auto& [count, word] :
+       {std::pair(summary.unhealthy(), "unhealthy"),
+        std::pair(summary.staged(), "staged"),
+        std::pair(summary.outdated(), "outdated")}) {
     if (count > 0) {
       absl::StrAppend(&line, ", ", count, " ", word);
     }
   }
-  if (!summary.reason.empty()) {
-    absl::StrAppend(&line, "; ", Printable(summary.reason));
+  if (!summary.reason().empty()) {
+    absl::StrAppend(&line, "; ", Printable(summary.reason()));
   }
   return line;
 }

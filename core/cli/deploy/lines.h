@@ -11,12 +11,17 @@
 #include "core/base/text/table.h"
 #include "core/protocol/client/deployments.h"
 
+namespace quorate::answers {
+class AppList;
+class AppSummary;
+}  // namespace quorate::answers
+
 namespace quorate::cli {
 
 // A table for the answer of GET /v2/quorate/apps, followed by the warnings.
-std::vector<std::string> AppsLines(const client::AppList& answer);
+std::vector<std::string> AppsLines(const answers::AppList& answer);
 
-std::vector<std::string> WarningLines(const client::AppSummary& app);
+std::vector<std::string> WarningLines(const answers::AppSummary& app);
 std::vector<std::string> WarningLines(const client::Change& change);
 
 // Joins those of such lines that differ only in their app, as in
@@ -28,7 +33,7 @@ std::vector<std::string> ChangeLines(const client::DryRun& dry_run);
 std::vector<std::string> StepLines(const client::DryRun& dry_run);
 
 // "/web: 2 of 3 running, 1 healthy; <reason>".
-std::string SummaryLine(const client::AppSummary& summary);
+std::string SummaryLine(const answers::AppSummary& summary);
 
 }  // namespace quorate::cli
 

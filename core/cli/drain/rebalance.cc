@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/json/writer.h"
 #include "core/base/text/table.h"
+#include "core/protocol/answers/operations.pb.h"
 
 namespace quorate::cli {
 namespace {
@@ -45,17 +46,17 @@ std::string RebalanceBody(const client::AgentList& agents,
   return text;
 }
 
-std::vector<std::string> RebalanceLines(const client::RebalancePlan& answer) {
+std::vector<std::string> RebalanceLines(const answers::RebalancePlan& answer) {
   std::vector<std::string> lines;
-  for (const client::AppMoves& app : answer.apps) {
+  for (const answers::AppMoves& app : answer.apps()) {
     const auto add = [&](const auto&... parts) {
-      lines.push_back(Printable(absl::StrCat(app.id, ": ", parts...)));
+      lines.push_back(Printable(absl::StrCat(app.id(), ": ", parts...)));
     };
-    for (const client::Move& move : app.moves) {
-      add("move an instance from ", move.from, " to ", move.to);
+    for (const answers::Move& move : app.moves()) {
+      add("move an instance from ", move.from(), " to ", move.to());
     }
-    if (app.moving > 0) add("earlier moves are still under way");
-    if (!app.obstacle.empty()) add(app.obstacle);
+    if (app.moving() > 0) add("earlier moves are still under way");
+    if (!app.obstacle().empty()) add(app.obstacle());
   }
   if (lines.empty()) lines.emplace_back("No move would improve a spread.");
   return lines;

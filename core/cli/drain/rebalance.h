@@ -8,8 +8,11 @@
 
 #include "core/base/json/value.h"
 #include "core/protocol/client/cluster.h"
-#include "core/protocol/client/deployments.h"
 #include "core/protocol/client/maintenance.h"
+
+namespace quorate::answers {
+class RebalancePlan;
+}  // namespace quorate::answers
 
 namespace quorate::cli {
 
@@ -20,7 +23,7 @@ std::string RebalanceBody(const client::AgentList& agents,
                           const client::DrainReport& drains);
 
 // One line for each move and each obstacle in Marathon's answer.
-std::vector<std::string> RebalanceLines(const client::RebalancePlan& answer);
+std::vector<std::string> RebalanceLines(const answers::RebalancePlan& answer);
 
 }  // namespace quorate::cli
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/text/table.h"
 #include "core/cli/drain/drain_client.h"
+#include "core/protocol/answers/operations.pb.h"
 #include "core/protocol/client/maintenance.h"
 #include "core/protocol/client/refusal.h"
 #include "core/protocol/client/tasks.h"
@@ -33,13 +34,13 @@ bool IsService(const client::DrainingTask& task) {
 }
 
 // A failing instance may recover, so only Marathon decides when it is killed.
-Lines MovingLines(const client::ServiceDrain& services) {
+Lines MovingLines(const answers::Drain& services) {
   std::map<absl::string_view, std::pair<int, absl::string_view>> apps;
-  for (const client::DrainingInstance& instance : services.instances) {
-    if (instance.state == "resident") continue;
-    auto& [count, reason] = apps[instance.app_id];
+  for (const answers::DrainingInstance& instance : services.instances()) {
+    if (instance.state() == "resident") continue;
+    auto& [count, reason] = apps[instance.app_id()];
     ++count;
-    reason = instance.reason;
+    reason = instance.reason();
   }
   Lines lines;
   for (const auto& [id, app] : apps) {
@@ -50,24 +51,24 @@ Lines MovingLines(const client::ServiceDrain& services) {
   return lines;
 }
 
-Lines ResidentLines(const client::ServiceDrain& services) {
+Lines ResidentLines(const answers::Drain& services) {
   Lines lines;
-  for (const client::DrainingInstance& instance : services.instances) {
-    if (instance.state != "resident") continue;
+  for (const answers::DrainingInstance& instance : services.instances()) {
+    if (instance.state() != "resident") continue;
     lines.push_back(absl::StrCat(
-        instance.app_id,
+        instance.app_id(),
         ": cannot move, because its persistent volume is on the agent; ",
-        instance.id, " is stopped last"));
+        instance.id(), " is stopped last"));
   }
   return lines;
 }
 
 Lines DescribeOtherMarathons(const client::AgentDrain& agent,
-                             const client::ServiceDrain& services) {
+                             const answers::Drain& services) {
   std::set<std::string> lines;
   for (const client::DrainingTask& task : agent.tasks) {
     const absl::string_view framework = task.framework_id;
-    if (!IsService(task) || framework == services.framework_id) continue;
+    if (!IsService(task) || framework == services.framework_id()) continue;
     lines.insert(absl::StrCat(
         "framework ", framework,
         " is another Marathon; drain again with its address in --marathon"));
@@ -142,8 +143,7 @@ void ServiceMover::AskMarathon(const std::string& method) {
   // Both requests may be repeated, so each Marathon instance is tried.
   marathon_->Read({.method = method, .target = DrainTarget(options_.agent)},
                   [this](const absl::StatusOr<json::Value>& body) {
-                    const auto services =
-                        client::Decode<client::ServiceDrain>(body);
+                    const auto services = client::Decode<answers::Drain>(body);
                     if (!services.ok())
                       return OnMarathonError(services.status());
                     marathon_answered_ = clock_.Now();
@@ -160,12 +160,13 @@ void ServiceMover::OnMarathonError(const absl::Status& error) {
   OnError(CannotMove(error), "Marathon", marathon_answered_);
 }
 
-void ServiceMover::Advance(const client::ServiceDrain& services) {
+void ServiceMover::Advance(const answers::Drain& services) {
   if (!deactivated_) return Deactivate();
-  const auto stays = [](const client::DrainingInstance& instance) {
-    return instance.state == "staying";
+  const auto stays = [](const answers::DrainingInstance& instance) {
+    return instance.state() == "staying";
   };
-  if (std::ranges::any_of(services.instances, stays)) return AskMarathon("PUT");
+  if (std::ranges::any_of(services.instances(), stays))
+    return AskMarathon("PUT");
   FinishOrPoll(services);
 }
 
@@ -178,7 +179,7 @@ void ServiceMover::Deactivate() {
                });
 }
 
-void ServiceMover::FinishOrPoll(const client::ServiceDrain& services) {
+void ServiceMover::FinishOrPoll(const answers::Drain& services) {
   const io::Duration elapsed = clock_.Now() - start_;
   Lines lines = MovingLines(services);
   // A new master knows no tasks of an agent until that has registered again.

@@ -20,6 +20,10 @@
 #include "core/protocol/client/maintenance.h"
 #include "io/clock.h"
 
+namespace quorate::answers {
+class Drain;
+}  // namespace quorate::answers
+
 namespace quorate::cli {
 
 // False only if an element of "agents" in /maintenance/drains certainly has no
@@ -67,10 +71,10 @@ class ServiceMover {
   void OnReport(const absl::StatusOr<std::string>& body);
   void AskMarathon(const std::string& method);
   // `services` is Marathon's answer; empty if it was not asked.
-  void Advance(const client::ServiceDrain& services);
+  void Advance(const answers::Drain& services);
   void OnMarathonError(const absl::Status& error);
   void Deactivate();
-  void FinishOrPoll(const client::ServiceDrain& services);
+  void FinishOrPoll(const answers::Drain& services);
   // Polls again if `server` has answered before and is only unavailable.
   void OnError(const absl::Status& error, absl::string_view server,
                const std::optional<io::Instant>& last_answer);

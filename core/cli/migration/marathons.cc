@@ -5,6 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/api/mesos.pb.h"
 #include "core/protocol/client/apps.h"
 #include "core/protocol/client/framework_client.h"
@@ -20,16 +22,16 @@ constexpr char kRecords[] = "/v2/quorate/reservations";
 
 absl::Status SuggestCounts(const Ask& marathon,
                            const std::set<std::string>& apps, Report& report) {
-  ASSIGN_OR_RETURN(const auto answer, client::Decode<client::ReservationList>(
+  ASSIGN_OR_RETURN(const auto answer, client::Decode<answers::ReservationList>(
                                           marathon({.target = kRecords})));
   std::map<std::string, int> counts;
-  for (const client::Reservation& record : answer.reservations) {
-    const std::string& app = record.app_id;
-    if (!apps.contains(app) || record.is_released()) continue;
-    counts[app] += !record.agent_id.empty() && !record.spare;
-    if (record.adopted) continue;
+  for (const answers::Reservation& record : answer.reservations()) {
+    const std::string& app = record.app_id();
+    if (!apps.contains(app) || IsReleased(record)) continue;
+    counts[app] += !record.agent_id().empty() && !record.spare();
+    if (record.adopted()) continue;
     report.push_back(
-        absl::StrCat("warning: ", record.instance_id, " on ", record.host,
+        absl::StrCat("warning: ", record.instance_id(), " on ", record.host(),
                      " began with empty volumes in this cluster; wipe it if ",
                      app, " was scaled up too early"));
   }
@@ -68,13 +70,14 @@ void CollectVolumeIds(const std::vector<Instance>& instances,
 absl::StatusOr<std::set<std::string>> KnownVolumeIds(
     const Ask& marathon, const std::set<std::string>& apps) {
   std::set<std::string> ids;
-  auto records =
-      client::Decode<client::ReservationList>(marathon({.target = kRecords}));
+  const auto records =
+      client::Decode<answers::ReservationList>(marathon({.target = kRecords}));
   if (records.ok()) {
-    std::erase_if(records->reservations, [](const client::Reservation& each) {
-      return each.is_released();
-    });
-    CollectVolumeIds(records->reservations, ids);
+    for (const answers::Reservation& each : records->reservations()) {
+      if (IsReleased(each)) continue;
+      for (const answers::LocalVolume& volume : each.local_volumes())
+        ids.insert(volume.persistence_id());
+    }
     return ids;
   }
   // The original's 404 for an unknown route need not be JSON.
@@ -123,14 +126,14 @@ absl::Status AdoptInstances(const Ask& marathon, const Resources& total,
                                     resident.framework_id));
       continue;
     }
-    const auto record = client::Decode<client::Reservation>(
+    const auto record = client::Decode<answers::Reservation>(
         marathon(AdoptionRequest(resident, options)));
     result.Update(record.status());
     if (!record.ok()) {
       report.push_back(absl::StrCat(
           resident.id,
           " is refused, and keeps its volumes: ", record.status().message()));
-    } else if (record->is_released()) {
+    } else if (IsReleased(*record)) {
       report.push_back(resident.id + " has been wiped in this cluster");
     } else {
       apps.insert(resident.app_id);

@@ -80,11 +80,11 @@ void AddTrial(const json::Value& trial, std::vector<Part>& parts,
   parts.insert(parts.begin(), std::move(part));
 }
 
-void AddCrowdedApps(const json::Value& crowded, Part& part) {
-  const size_t count = crowded.items().size();
+void AddCrowdedApps(const std::vector<std::string>& crowded, Part& part) {
+  const size_t count = crowded.size();
   if (count == 0) return;
   part.details.push_back(
-      absl::StrCat("all replicas share one host: ", crowded[0].AsString(),
+      absl::StrCat("all replicas share one host: ", crowded[0],
                    count > 1 ? absl::StrCat(" and ", count - 1, " more") : "",
                    "; 'mesos rebalance' spreads them"));
 }

@@ -32,7 +32,7 @@ void AddTrial(const json::Value& trial, std::vector<Part>& parts,
               const std::set<std::string>& started = {});
 
 // Names the apps of `crowded`, in Marathon's list. The health stays as it is.
-void AddCrowdedApps(const json::Value& crowded, Part& part);
+void AddCrowdedApps(const std::vector<std::string>& crowded, Part& part);
 
 }  // namespace quorate::cli
 

@@ -6,7 +6,8 @@
 #include "core/cli/status/maintenance.h"
 #include "core/cli/status/network.h"
 #include "core/cli/status/status_view.h"
-#include "core/protocol/client/deployments.h"
+#include "core/protocol/answers/ingress.pb.h"
+#include "core/protocol/client/decode.h"
 #include "core/protocol/client/quorum.h"
 #include "gtest/gtest.h"
 
@@ -66,8 +67,8 @@ TEST(Status, ASuspectedOrUnreachableAgentDegradesTheCluster) {
 }
 
 TEST(Status, ASilentBalancerIsNamed) {
-  const Part part =
-      BalancersPart(*client::Decode<client::BalancerList>(Json(R"({"balancers":[
+  const Part part = BalancersPart(
+      *client::Decode<answers::BalancerList>(Json(R"({"balancers":[
       {"name":"a","reporting":true},
       {"name":"b","reporting":false,"silentSeconds":180}]})")));
   EXPECT_EQ(part.health, Health::kDegraded);

@@ -12,6 +12,8 @@
 #include "core/base/json/copy.h"
 #include "core/base/json/writer.h"
 #include "core/base/text/table.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/answers/ingress.pb.h"
 #include "core/protocol/client/refusal.h"
 
 namespace quorate::cli {
@@ -218,21 +220,21 @@ Part FrameworkPart(std::string name, const client::ReplicaList& replicas) {
   return part;
 }
 
-Part BalancersPart(const client::BalancerList& answer) {
+Part BalancersPart(const answers::BalancerList& answer) {
   Part part{"balancers"};
   std::vector<std::string> reporting;
-  for (const client::Balancer& each : answer.balancers) {
-    const std::string& name = each.name;
-    if (!each.reporting) {
+  for (const answers::Balancer& each : answer.balancers()) {
+    const std::string& name = each.name();
+    if (!each.reporting()) {
       part.health = Health::kDegraded;
       part.details.push_back(absl::StrCat(
           name, " has been silent for ",
-          TextOf(io::Duration(std::chrono::seconds(each.silent_seconds))),
+          TextOf(io::Duration(std::chrono::seconds(each.silent_seconds()))),
           "; check that marathon-haproxy runs there"));
       continue;
     }
     reporting.push_back(name);
-    if (const size_t problems = each.problems; problems > 0) {
+    if (const size_t problems = each.problems(); problems > 0) {
       part.details.push_back(absl::StrCat(name, " does not serve ",
                                           Counted(problems, "app"),
                                           " as written; see 'mesos apps'"));
@@ -245,16 +247,16 @@ Part BalancersPart(const client::BalancerList& answer) {
   return part;
 }
 
-void AddApps(const client::AppList& apps, Part& part) {
+void AddApps(const answers::AppList& apps, Part& part) {
   std::map<std::string, std::vector<std::string>> by_status;
-  for (const client::AppSummary& app : apps.apps) {
-    const std::string& status = app.status;
+  for (const answers::AppSummary& app : apps.apps()) {
+    const std::string& status = app.status();
     if (status == "Running" || status == "Suspended" || status == "Completed" ||
         status == "Scheduled")
       continue;
-    by_status[status].emplace_back(app.id);
+    by_status[status].emplace_back(app.id());
   }
-  absl::StrAppend(&part.summary, "; ", Counted(apps.apps.size(), "app"));
+  absl::StrAppend(&part.summary, "; ", Counted(apps.apps().size(), "app"));
   for (const auto& [status, ids] : by_status) {
     part.details.push_back(
         absl::StrCat(status, ": ", SomeOf(ids), "; see 'mesos why NAME'"));

@@ -13,9 +13,13 @@
 #include "core/cli/views.h"
 #include "core/coordination/election/ensemble_survey.h"
 #include "core/protocol/client/cluster.h"
-#include "core/protocol/client/deployments.h"
 #include "core/protocol/client/jobs.h"
 #include "core/protocol/client/quorum.h"
+
+namespace quorate::answers {
+class AppList;
+class BalancerList;
+}  // namespace quorate::answers
 
 namespace quorate::cli {
 
@@ -43,11 +47,11 @@ Part ZooKeeperPart(const std::vector<std::string>& servers,
 Part AgentsPart(const State& state, const client::MasterMetrics& metrics,
                 const absl::Status& metrics_error);
 Part FrameworkPart(std::string name, const client::ReplicaList& replicas);
-Part BalancersPart(const client::BalancerList& answer);
+Part BalancersPart(const answers::BalancerList& answer);
 
 // These add the apps or jobs that need attention. They are the users' concern,
 // and leave the health as it is.
-void AddApps(const client::AppList& apps, Part& part);
+void AddApps(const answers::AppList& apps, Part& part);
 void AddJobs(const client::JobSummaryList& jobs, Part& part);
 // Degrades a framework that the leading master lists as disconnected.
 void CheckSubscription(const State& state, Part& part);

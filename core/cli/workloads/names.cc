@@ -10,7 +10,8 @@
 #include "core/base/text/table.h"
 #include "core/definitions/spec/id.h"
 #include "core/flags/text.h"
-#include "core/protocol/client/deployments.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/client/decode.h"
 #include "core/protocol/client/framework_client.h"
 #include "core/protocol/client/jobs.h"
 #include "io/status_macros.h"
@@ -54,10 +55,10 @@ std::vector<Workload> ListWorkloads(const json::Value& apps,
                                     const json::Value& jobs) {
   std::vector<Workload> all;
   for (const json::Value& item : apps["apps"].items()) {
-    const auto app = client::As<client::AppSummary>(item);
+    const auto app = client::As<answers::AppSummary>(item);
     all.push_back(
-        {app.kind == "pod" ? Workload::Kind::kPod : Workload::Kind::kApp,
-         Printable(app.id), item});
+        {app.kind() == "pod" ? Workload::Kind::kPod : Workload::Kind::kApp,
+         Printable(app.id()), item});
   }
   for (const json::Value& item : jobs["jobs"].items()) {
     const auto job = client::As<client::JobSummary>(item);

@@ -11,7 +11,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/base/json/value.h"
-#include "core/protocol/client/deployments.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/client/decode.h"
 #include "core/protocol/client/jobs.h"
 
 namespace quorate::cli {
@@ -24,8 +25,8 @@ struct Workload {
   std::string id;       // "/shop/web", or the name of a job.
   json::Value summary;  // The app's or job's item in the list of apps or jobs.
 
-  client::AppSummary app() const {
-    return client::As<client::AppSummary>(summary);
+  answers::AppSummary app() const {
+    return client::As<answers::AppSummary>(summary);
   }
   client::JobSummary job() const {
     return client::As<client::JobSummary>(summary);

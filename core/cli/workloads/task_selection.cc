@@ -11,8 +11,9 @@
 #include "core/base/text/table.h"
 #include "core/cli/workloads/names.h"
 #include "core/definitions/spec/version.h"
+#include "core/protocol/answers/apps.pb.h"
 #include "core/protocol/api/task_state.h"
-#include "core/protocol/client/deployments.h"
+#include "core/protocol/client/decode.h"
 #include "core/protocol/client/instances.h"
 #include "core/protocol/client/jobs.h"
 #include "core/protocol/client/tasks.h"
@@ -169,16 +170,17 @@ std::vector<TaskSummary> TasksInAnswer(const json::Value& answer,
       SetLastUpdate(task.message, task.ended, tasks.back());
     }
   }
-  if (const auto failure =
-          client::As<client::AppSummary>(summary).last_failure) {
+  if (const auto app = client::As<answers::AppSummary>(summary);
+      app.has_last_task_failure()) {
+    const answers::TaskFailure& failure = app.last_task_failure();
     // A process that has restarted in place keeps its task.
     const auto listed =
-        std::ranges::find(tasks, failure->task_id, &TaskSummary::id);
+        std::ranges::find(tasks, failure.task_id(), &TaskSummary::id);
     if (listed != tasks.end() && listed->state == mesos::v1::TASK_RUNNING)
       return tasks;
-    TaskSummary task = SummarizeListed(failure->task_id, failure->host,
-                                       failure->agent_id, failure->state);
-    SetLastUpdate(failure->message, failure->timestamp, task);
+    TaskSummary task = SummarizeListed(failure.task_id(), failure.host(),
+                                       failure.agent_id(), failure.state());
+    SetLastUpdate(failure.message(), failure.timestamp(), task);
     std::erase_if(tasks, [&](const auto& each) { return each.id == task.id; });
     tasks.push_back(std::move(task));
   }

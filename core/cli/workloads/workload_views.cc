@@ -11,7 +11,8 @@
 #include "core/base/text/table.h"
 #include "core/cli/deploy/lines.h"
 #include "core/definitions/json/text.h"
-#include "core/protocol/client/deployments.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/client/decode.h"
 #include "core/protocol/client/instances.h"
 #include "core/protocol/client/jobs.h"
 #include "core/protocol/problems/remedies.h"
@@ -69,12 +70,13 @@ std::vector<std::string> WhyJobLines(const Workload& job,
 
 std::vector<std::string> WhyAppLines(const Workload& app,
                                      const problems::Obstacles& of_host) {
-  client::AppSummary summary = app.app();
-  const std::string reason = Printable(std::exchange(summary.reason, ""));
-  std::vector<std::string> lines = {
-      absl::StrCat(SummaryLine(summary), " (", Printable(summary.status), ")")};
+  answers::AppSummary summary = app.app();
+  const std::string reason =
+      Printable(std::exchange(*summary.mutable_reason(), ""));
+  std::vector<std::string> lines = {absl::StrCat(
+      SummaryLine(summary), " (", Printable(summary.status()), ")")};
   if (!reason.empty()) lines.push_back("  " + reason);
-  const std::string& cause = app.app().queue_cause;
+  const std::string& cause = summary.queue_cause();
   if (cause == "no_offers") {
     lines.emplace_back(
         "  'mesos why marathon' tells why Marathon gets no offers");
@@ -82,11 +84,12 @@ std::vector<std::string> WhyAppLines(const Workload& app,
     lines.emplace_back(
         "  if this lasts, 'mesos why marathon' tells why no host is available");
   }
-  if (const auto& failure = summary.last_failure) {
+  if (summary.has_last_task_failure()) {
+    const answers::TaskFailure& failure = summary.last_task_failure();
     lines.push_back(absl::StrCat(
-        "  a task last failed at ", Printable(failure->timestamp), " on ",
-        Printable(failure->host), ": ", Printable(failure->message)));
-    lines.push_back(OutputLine(failure->task_id, of_host));
+        "  a task last failed at ", Printable(failure.timestamp()), " on ",
+        Printable(failure.host()), ": ", Printable(failure.message())));
+    lines.push_back(OutputLine(failure.task_id(), of_host));
   }
   for (std::string& line : WarningLines(summary)) {
     lines.push_back(std::move(line));

@@ -14,6 +14,8 @@
 #include "core/marathon/http/views/progress.h"
 #include "core/marathon/ingress/parts.h"
 #include "core/marathon/operations/rebalancing.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/answers/lists.h"
 
 namespace quorate::marathon::handlers {
 namespace {
@@ -130,37 +132,34 @@ http::Response ListSummaries(const Call& call) {
     return MessageResponse(
         404, absl::StrCat("There is no app, pod or group '", call.id, "'"));
   }
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.PutEach("apps", workloads,
-                [&](const Workload* one, ObjectWriter& item) {
-                  WriteSummary(call.engine, call.ingress.floating.ip(), *one,
-                               call.clock.Now(), item, warnings);
-                });
-    out.PutIfSet("crowded", CrowdedAmong(workloads, call.state().agents));
-  });
+  // An arena saves the many small allocations of a long list.
+  google::protobuf::Arena arena;
+  auto& out = *google::protobuf::Arena::CreateMessage<answers::AppList>(&arena);
+  for (const Workload* each : workloads)
+    WriteSummary(call.engine, call.ingress.floating.ip(), *each,
+                 call.clock.Now(), warnings, *out.add_apps());
+  *out.mutable_crowded() =
+      answers::Strings(CrowdedAmong(workloads, call.state().agents));
+  return AnswerResponse(out);
 }
 
 http::Response GetProgress(const Call& call) {
   if (const Deployment* deployment = FindDeployment(call)) {
     const WarningsById warnings =
         WarningsOf(call, IdsDefinedBy(*deployment->plan->change));
-    return ObjectResponse([&](ObjectWriter& out) {
-      WriteProgress(call.engine, call.ingress.floating.ip(), *deployment,
-                    call.clock.Now(), out, warnings);
-    });
+    return AnswerResponse(
+        DescribeProgress(call.engine, call.ingress.floating.ip(), *deployment,
+                         call.clock.Now(), warnings));
   }
   const std::optional<DeploymentOutcome> outcome = FindOutcome(call);
   if (!outcome) return UnknownDeployment(call);
-  std::vector<std::string> awaited_by;
+  answers::DeploymentProgress out = DescribeOutcome(*outcome);
   for (const auto& [id, other] : call.state().deployments) {
     if (other.plan->awaited.contains(outcome->id) &&
         ReadsAllOf(call, *other.plan->change))
-      awaited_by.push_back(id);
+      out.add_awaited_by(id);
   }
-  return ObjectResponse([&](ObjectWriter& out) {
-    WriteOutcome(*outcome, out);
-    out.PutIfSet("awaitedBy", awaited_by);
-  });
+  return AnswerResponse(out);
 }
 
 }  // namespace quorate::marathon::handlers

@@ -1,5 +1,4 @@
 // What `mesos export` records for `mesos simulate`.
-// core/cli/migration/file/facts.h describes the members.
 
 #include <algorithm>
 #include <chrono>
@@ -12,21 +11,22 @@
 #include "core/marathon/api/handlers.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/responses.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/answers/lists.h"
 
 namespace quorate::marathon::handlers {
 namespace {
 
 constexpr io::Duration kFactUnit = std::chrono::milliseconds(1);
 
-void PutTimeRange(const char* key, const std::vector<io::Duration>& times,
-                  ObjectWriter& out) {
-  if (times.empty()) return;
-  out.Object(key)
-      .Put("shortestMs", std::ranges::min(times) / kFactUnit)
-      .Put("longestMs", std::ranges::max(times) / kFactUnit);
+answers::TimeRange TimeRangeOf(const std::vector<io::Duration>& times) {
+  answers::TimeRange range;
+  range.set_shortest_ms(std::ranges::min(times) / kFactUnit);
+  range.set_longest_ms(std::ranges::max(times) / kFactUnit);
+  return range;
 }
 
-void PutAppFacts(const Workload* workload, ObjectWriter& out) {
+void PutAppFacts(const Workload* workload, answers::AppFacts& out) {
   std::vector<io::Duration> starts;
   std::vector<io::Duration> healths;
   bool any_outdated = false;
@@ -46,62 +46,56 @@ void PutAppFacts(const Workload* workload, ObjectWriter& out) {
     starts.push_back(*started - instance.staged_at);
     if (healthy) healths.push_back(*std::max(healthy, started) - *started);
   }
-  out.Put("id", workload->id).Put("suspended", workload->suspended);
-  out.Put("unproven", any_outdated && starts.empty());
-  PutTimeRange("start", starts, out);
-  PutTimeRange("health", healths, out);
+  out.set_id(workload->id);
+  out.set_suspended(workload->suspended);
+  out.set_unproven(any_outdated && starts.empty());
+  if (!starts.empty()) *out.mutable_start() = TimeRangeOf(starts);
+  if (!healths.empty()) *out.mutable_health() = TimeRangeOf(healths);
   if (workload->time_to_readiness)
-    PutTimeRange("readiness", {*workload->time_to_readiness}, out);
+    *out.mutable_readiness() = TimeRangeOf({*workload->time_to_readiness});
 }
 
-void PutFlagFacts(const EngineOptions& flags, ObjectWriter& out) {
-  out.Put("defaultAcceptedResourceRoles",
-          flags.default_accepted_resource_roles);
-  out.Put("drainingMs", flags.draining_time / kFactUnit);
-  out.Put("minReviveOffersMs", flags.min_revive_offers_interval / kFactUnit);
-  out.Put("maxInstancesPerOffer", flags.max_instances_per_offer);
-  out.Put("maxRunningDeployments", flags.max_running_deployments);
-  out.Put("maxDefinitionBytes", flags.max_definition_bytes);
-  out.Put("restrictGpuAgents", flags.restrict_gpu_agents);
+void PutFlagFacts(const EngineOptions& flags, answers::Facts& out) {
+  *out.mutable_default_accepted_resource_roles() =
+      answers::Strings(flags.default_accepted_resource_roles);
+  out.set_draining_ms(flags.draining_time / kFactUnit);
+  out.set_min_revive_offers_ms(flags.min_revive_offers_interval / kFactUnit);
+  out.set_max_instances_per_offer(flags.max_instances_per_offer);
+  out.set_max_running_deployments(flags.max_running_deployments);
+  out.set_max_definition_bytes(flags.max_definition_bytes);
+  out.set_restrict_gpu_agents(flags.restrict_gpu_agents);
 }
 
 }  // namespace
 
 http::Response GetFacts(const Call& call) {
   const State& state = call.state();
-  std::vector<const Workload*> workloads;
-  std::vector<const VolumeCopy*> volumes;
-  std::vector<std::string> unexported;
+  answers::Facts out;
+  PutFlagFacts(call.engine.options(), out);
   for (const auto& [id, workload] : state.workloads) {
     if (!workload.active || !call.Reads(id)) continue;
-    workloads.push_back(&workload);
+    PutAppFacts(&workload, *out.add_apps());
     if (state.refused_roles.contains(workload.active->role))
-      unexported.push_back("The master's --acls refuse the role of " + id);
+      out.add_unexported("The master's --acls refuse the role of " + id);
     if (workload.instances.Count(Availability::kLeaving) > 0)
-      unexported.push_back(absl::StrCat("Instances of ", id, " were moving"));
+      out.add_unexported(absl::StrCat("Instances of ", id, " were moving"));
   }
   for (const auto& [id, copy] : state.volume_copies) {
     if (copy.goal != VolumeCopy::Goal::kCurrent || !call.Reads(copy.name) ||
         Mutated(NamedBug("marathon.exports_no_named_volumes"))) {
       continue;
     }
-    volumes.push_back(&copy);
+    answers::VolumeFacts& item = *out.add_named_volumes();
+    item.set_name(copy.name);
+    item.set_agent_id(copy.agent->id);
+    item.set_host(copy.agent->hostname);
+    item.set_copy_id(copy.id);
     if (!copy.hold.empty() || (copy.report && !copy.report->error.empty()))
-      unexported.push_back("The volume " + copy.name + " was not open");
+      out.add_unexported("The volume " + copy.name + " was not open");
   }
   if (state.unrecorded.searching)
-    unexported.emplace_back("Marathon was searching for volumes");
-  return ObjectResponse([&](ObjectWriter& out) {
-    PutFlagFacts(call.engine.options(), out);
-    out.PutEach("apps", workloads, PutAppFacts);
-    out.PutEach(
-        "namedVolumes", volumes,
-        [](const VolumeCopy* copy, ObjectWriter& item) {
-          item.Put("name", copy->name).Put("agentId", copy->agent->id);
-          item.Put("host", copy->agent->hostname).Put("copyId", copy->id);
-        });
-    out.Put("unexported", unexported);
-  });
+    out.add_unexported("Marathon was searching for volumes");
+  return AnswerResponse(out);
 }
 
 }  // namespace quorate::marathon::handlers

@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/definitions/spec/id.h"
+#include "core/definitions/spec/version.h"
 #include "core/marathon/api/handlers.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/responses.h"
@@ -18,30 +19,31 @@
 #include "core/marathon/projects/parts.h"
 #include "core/marathon/volumes/parts.h"
 #include "core/marathon/volumes/transfers.h"
+#include "core/protocol/answers/operations.pb.h"
 #include "core/protocol/client/causes.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon::handlers {
 namespace {
 
-client::Operation OperationOf(const records::Transfer& transfer) {
+answers::Operation OperationOf(const records::Transfer& transfer) {
   const bool runs = !transfer.has_finished_at();
-  client::Operation view{
-      .id = transfer.id(),
-      .kind = absl::AsciiStrToLower(transfer.Kind_Name(transfer.kind())),
-      .subject = transfer.volume(),
-      .state =
-          runs ? "running"
-               : absl::AsciiStrToLower(transfer.State_Name(transfer.state())),
-      .step = transfer.step(),
-      .error = transfer.error(),
-      .started = FormatTimestamp(io::WallTime() +
-                                 std::chrono::seconds(transfer.started_at())),
-      .cancellable = runs};
-  view.codes.assign(transfer.codes().begin(), transfer.codes().end());
-  if (transfer.error() == Transfers::kCancelled) view.state = "cancelled";
+  answers::Operation view;
+  view.set_id(transfer.id());
+  view.set_kind(absl::AsciiStrToLower(transfer.Kind_Name(transfer.kind())));
+  view.set_subject(transfer.volume());
+  view.set_state(
+      runs ? "running"
+           : absl::AsciiStrToLower(transfer.State_Name(transfer.state())));
+  if (transfer.error() == Transfers::kCancelled) view.set_state("cancelled");
+  view.set_step(transfer.step());
   if (runs)
-    view.waiting = {absl::StrCat(transfer.volume(), ": ", transfer.step())};
+    view.add_waiting(absl::StrCat(transfer.volume(), ": ", transfer.step()));
+  *view.mutable_codes() = transfer.codes();
+  view.set_error(transfer.error());
+  view.set_started(FormatTimestamp(
+      io::WallTime() + std::chrono::seconds(transfer.started_at())));
+  view.set_cancellable(runs);
   return view;
 }
 
@@ -92,7 +94,7 @@ absl::Status CancelById(const Call& call, const std::string& id) {
     if (each.id() != id || !IsWithin(each.volume(), call.id)) continue;
     RETURN_IF_ERROR(
         call.caller.Check(rights::Right::kAdminister, each.volume()));
-    if (OperationOf(each).state == "cancelled") return absl::OkStatus();
+    if (OperationOf(each).state() == "cancelled") return absl::OkStatus();
     if (each.has_finished_at())
       return client::Because(client::kTooLateCode,
                              absl::FailedPreconditionError(id + " has ended"));
@@ -110,18 +112,17 @@ http::Response ListOperations(const Call& call) {
   const auto shows = [&](const std::string& id, const std::string& subject) {
     return (!only || id == *only) && call.Reads(subject);
   };
-  return ObjectResponse([&](ObjectWriter& out) {
-    json::JsonWriter& writer = out.Key("operations").StartArray();
-    const StoredOperations& operations = call.operations.stored;
-    for (const auto& [number, each] : operations.all()) {
-      if (shows(IdOf(each), each.subject()))
-        operations.ViewOf(each).Write(writer);
-    }
-    for (const auto& [number, each] : call.volumes.transfers.all()) {
-      if (shows(each.id(), each.volume())) OperationOf(each).Write(writer);
-    }
-    writer.EndArray();
-  });
+  answers::OperationList out;
+  const StoredOperations& operations = call.operations.stored;
+  for (const auto& [number, each] : operations.all()) {
+    if (shows(IdOf(each), each.subject()))
+      *out.add_operations() = operations.ViewOf(each);
+  }
+  for (const auto& [number, each] : call.volumes.transfers.all()) {
+    if (shows(each.id(), each.volume()))
+      *out.add_operations() = OperationOf(each);
+  }
+  return AnswerResponse(out);
 }
 
 http::Response CancelOperation(const Call& call) {

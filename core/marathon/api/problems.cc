@@ -13,6 +13,7 @@
 #include "core/definitions/spec/modes.h"
 #include "core/definitions/spec/named_mounts.h"
 #include "core/definitions/spec/service_policies.h"
+#include "core/definitions/spec/version.h"
 #include "core/marathon/engine/instances/summary.h"
 #include "core/marathon/engine/rules/holds.h"
 #include "core/marathon/engine/rules/missing_migrations.h"
@@ -34,6 +35,8 @@
 #include "core/marathon/volumes/routes/transfers.h"
 #include "core/marathon/volumes/transfers.h"
 #include "core/network/haproxy/problems.h"
+#include "core/protocol/answers/volumes.pb.h"
+#include "core/protocol/client/decode.h"
 #include "core/protocol/problems/remedies.h"
 #include "core/protocol/problems/report.h"
 #include "core/protocol/problems/volumes.h"
@@ -360,8 +363,8 @@ void AddVolumeProblems(const Call& call, io::Duration tenure,
                        problems::Findings& findings) {
   Found& out = findings.problems;
   const auto volumes =
-      client::DecodeText<client::VolumeList>(handlers::ListVolumes(call).body);
-  const auto transfers = client::DecodeText<client::TransferList>(
+      client::DecodeText<answers::VolumeList>(handlers::ListVolumes(call).body);
+  const auto transfers = client::DecodeText<answers::TransferList>(
       handlers::ListTransfers(call).body);
   if (!volumes.ok() || !transfers.ok()) {
     return out.push_back(
@@ -370,16 +373,18 @@ void AddVolumeProblems(const Call& call, io::Duration tenure,
              (volumes.ok() ? transfers.status() : volumes.status()).message()),
          "see 'mesos volume list'"});
   }
-  for (const client::VolumeRecord& each : volumes->volumes) {
+  for (const answers::Volume& each : volumes->volumes()) {
     const auto problem = problems::ProblemOfVolume(each);
     // The masters list a disk that is full.
     if (problem && problems::NeedsAttention(each) &&
-        (problem->kind != "volume_fills_disk" || each.fills_disk_percent < 100))
+        (problem->kind != "volume_fills_disk" ||
+         each.fills_disk_percent() < 100))
       out.push_back(*problem);
-    if (each.host_silent || (!each.used_bytes && tenure < kMeasuringTime))
+    if (each.host_silent() ||
+        (!each.has_used_bytes() && tenure < kMeasuringTime))
       findings.silent.insert(problems::DiskReporter(each));
   }
-  for (const client::VolumeBackups& each : transfers->backups) {
+  for (const answers::Backups& each : transfers->backups()) {
     for (problems::Problem& problem : problems::ProblemsOfBackups(each))
       out.push_back(std::move(problem));
   }

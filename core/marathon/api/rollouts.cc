@@ -13,6 +13,7 @@
 #include "core/marathon/operations/evacuations.h"
 #include "core/marathon/operations/operations.h"
 #include "core/marathon/operations/parts.h"
+#include "core/protocol/answers/operations.pb.h"
 #include "core/resources/amount.h"
 
 namespace quorate::marathon::handlers {
@@ -54,15 +55,16 @@ absl::Status CheckRebalancedId(const Call& call) {
       absl::StrCat("There is no app, pod or group '", call.id, "'"));
 }
 
-void WriteRebalancing(const Rebalancing& plan, ObjectWriter& out) {
-  out.Put("id", plan.id).Put("moving", plan.moving);
-  out.PutEach("moves", plan.moves,
-              [](const PlannedMove& move, ObjectWriter& item) {
-                item.Put("instanceId", move.instance->id);
-                item.Put("from", move.instance->agent->hostname)
-                    .Put("to", move.to->hostname);
-              });
-  out.PutIfSet("obstacle", plan.obstacle);
+void WriteRebalancing(const Rebalancing& plan, answers::AppMoves& out) {
+  out.set_id(plan.id);
+  out.set_moving(plan.moving);
+  for (const PlannedMove& move : plan.moves) {
+    answers::Move& item = *out.add_moves();
+    item.set_instance_id(move.instance->id);
+    item.set_from(move.instance->agent->hostname);
+    item.set_to(move.to->hostname);
+  }
+  out.set_obstacle(plan.obstacle);
 }
 
 }  // namespace
@@ -81,15 +83,17 @@ http::Response Promote(const Call& call) {
 }
 
 http::Response GetDrain(const Call& call) {
-  const auto write = [](const DrainingInstance& each, ObjectWriter& out) {
-    out.Put("id", each.instance->id).Put("appId", each.instance->spec->id);
-    out.Put("state", each.state).PutIfSet("reason", each.reason);
-  };
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.Put("frameworkId", call.state().framework_id);
-    out.PutEach("instances", call.operations.evacuations.InstancesOn(call.name),
-                write);
-  });
+  answers::Drain out;
+  out.set_framework_id(call.state().framework_id);
+  for (const DrainingInstance& each :
+       call.operations.evacuations.InstancesOn(call.name)) {
+    answers::DrainingInstance& item = *out.add_instances();
+    item.set_id(each.instance->id);
+    item.set_app_id(each.instance->spec->id);
+    item.set_state(std::string(each.state));
+    item.set_reason(each.reason);
+  }
+  return AnswerResponse(out);
 }
 
 http::Response PutDrain(const Call& call) { return SetDraining(call, true); }
@@ -114,10 +118,11 @@ http::Response PostRebalance(const Call& call) {
   if (!valid.ok()) return ErrorResponse(valid);
   const std::vector<Rebalancing> plans =
       PlanRebalancing(call.state(), call.id, destinations);
-  std::string operation;
+  answers::RebalancePlan out;
   if (!call.query.Flag("dryRun") && !plans.empty()) {
     if (is_stored)
-      operation = IdOf(call.operations.stored.TrackRebalancing(call.id, plans));
+      out.set_operation(
+          IdOf(call.operations.stored.TrackRebalancing(call.id, plans)));
     for (const Rebalancing& plan : plans) {
       for (const PlannedMove& move : plan.moves) {
         call.affected.insert(plan.id);
@@ -125,22 +130,20 @@ http::Response PostRebalance(const Call& call) {
       }
     }
   }
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.PutEach("apps", plans, WriteRebalancing)
-        .PutIfSet("operation", operation);
-  });
+  for (const Rebalancing& plan : plans) WriteRebalancing(plan, *out.add_apps());
+  return AnswerResponse(out);
 }
 
 http::Response DeleteRebalance(const Call& call) {
   const absl::Status valid = CheckRebalancedId(call);
   if (!valid.ok()) return ErrorResponse(valid);
-  std::vector<std::string> cancelled;
+  answers::CancelledMoves out;
   for (const Workload* workload : WorkloadsWithin(call.state(), call.id)) {
     for (const auto& [id, instance] : workload->instances.all()) {
       if (!instance.move_requested) continue;
       call.affected.insert(workload->id);
       call.engine.CancelMove(instance);
-      cancelled.push_back(id);
+      out.add_cancelled(id);
     }
   }
   StoredOperations& operations = call.operations.stored;
@@ -149,8 +152,7 @@ http::Response DeleteRebalance(const Call& call) {
         IsWithin(each.subject(), call.id))
       operations.Cancel(each);
   }
-  return ObjectResponse(
-      [&](ObjectWriter& out) { out.Put("cancelled", cancelled); });
+  return AnswerResponse(out);
 }
 
 }  // namespace quorate::marathon::handlers

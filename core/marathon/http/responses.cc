@@ -5,6 +5,8 @@
 
 #include "core/definitions/spec/problem.h"
 #include "core/marathon/engine/deployments/preconditions.h"
+#include "core/protocol/answers/common.pb.h"
+#include "core/protocol/api/json.h"
 #include "core/protocol/client/codes.h"
 
 namespace quorate::marathon {
@@ -29,6 +31,16 @@ int HttpStatusFor(absl::StatusCode code, bool names_fields) {
 }
 
 }  // namespace
+
+http::Response AnswerResponse(const google::protobuf::Message& answer) {
+  return http::Response::Json(api::AnswerToJson(answer));
+}
+
+http::Response IdResponse(const std::string& id) {
+  answers::Acknowledgement answer;
+  answer.set_id(id);
+  return AnswerResponse(answer);
+}
 
 http::Response EmptyResponse(int status) {
   http::Response response;

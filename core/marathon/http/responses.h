@@ -11,6 +11,10 @@
 #include "core/base/http/message.h"
 #include "core/definitions/json/object.h"
 
+namespace google::protobuf {
+class Message;
+}
+
 namespace quorate::marathon {
 
 // 200 with one object, filled by `write(object)`.
@@ -32,6 +36,12 @@ http::Response ArrayResponse(const Range& items, WriteItem write) {
   writer.EndArray();
   return http::Response::Json(std::move(text));
 }
+
+// 200 with a message of core/protocol/answers.
+http::Response AnswerResponse(const google::protobuf::Message& answer);
+
+// 200 with {"id": id}.
+http::Response IdResponse(const std::string& id);
 
 http::Response EmptyResponse(int status);
 

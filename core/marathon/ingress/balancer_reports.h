@@ -76,7 +76,7 @@ class BalancerReports {
     io::Duration silence;  // The time since the balancer's last report.
     // The number of apps that the balancer does not serve as they are defined.
     size_t problems = 0;
-    std::string address = {};  // See client::Balancer for these two.
+    std::string address = {};  // See answers::Balancer for these two.
     std::string floating = {};
     std::string expiry = {};  // A sentence about a certificate that ends soon.
   };

@@ -18,6 +18,8 @@
 #include "core/marathon/ingress/parts.h"
 #include "core/marathon/ingress/routes.h"
 #include "core/network/haproxy/problems.h"
+#include "core/protocol/answers/ingress.pb.h"
+#include "core/protocol/answers/lists.h"
 
 namespace quorate::marathon::handlers {
 namespace {
@@ -96,28 +98,25 @@ void NoteLoadedRoutes(const Call& call) {
 }  // namespace
 
 http::Response ListBalancers(const Call& call) {
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.PutIfSet("floatingAddress", call.ingress.floating.ip());
-    out.PutEach(
-        "balancers", call.ingress.balancers.List(),
-        [&](const BalancerReports::Balancer& each, ObjectWriter& item) {
-          item.Put("name", each.name).Put("problems", each.problems);
-          item.PutIfSet("address", each.address);
-          item.PutIfSet(
-              "floating",
-              each.floating.empty() && call.ingress.floating.is_taken()
-                  ? "waits, because another load balancer answers there"
-                  : each.floating);
-          item.Put("silentSeconds", each.silence / std::chrono::seconds(1));
-          item.Put("reporting", each.silence < BalancerReports::kLifetime);
-        });
-    std::vector<std::string> name_servers = call.ingress.name_servers.Awaited();
-    for (const BalancerReports::Balancer& each :
-         call.ingress.name_servers.List())
-      name_servers.push_back(each.name);
-    out.PutIfSet("nameServers", name_servers);
-    out.PutIfSet("awaited", call.ingress.balancers.Awaited());
-  });
+  answers::BalancerList out;
+  out.set_floating_address(call.ingress.floating.ip());
+  for (const BalancerReports::Balancer& each : call.ingress.balancers.List()) {
+    answers::Balancer& item = *out.add_balancers();
+    item.set_name(each.name);
+    item.set_problems(each.problems);
+    item.set_address(each.address);
+    item.set_floating(each.floating.empty() && call.ingress.floating.is_taken()
+                          ? "waits, because another load balancer answers there"
+                          : each.floating);
+    item.set_silent_seconds(each.silence / std::chrono::seconds(1));
+    item.set_reporting(each.silence < BalancerReports::kLifetime);
+  }
+  *out.mutable_name_servers() =
+      answers::Strings(call.ingress.name_servers.Awaited());
+  for (const BalancerReports::Balancer& each : call.ingress.name_servers.List())
+    out.add_name_servers(each.name);
+  *out.mutable_awaited() = answers::Strings(call.ingress.balancers.Awaited());
+  return AnswerResponse(out);
 }
 
 http::Response PutFloatingAddress(const Call& call) {

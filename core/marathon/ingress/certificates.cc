@@ -9,10 +9,13 @@
 #include "core/base/http/url.h"
 #include "core/definitions/json/field.h"
 #include "core/definitions/spec/problem.h"
+#include "core/definitions/spec/version.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/ingress/issuer.h"
 #include "core/marathon/ingress/parts.h"
 #include "core/network/haproxy/port_request.h"
+#include "core/protocol/answers/ingress.pb.h"
+#include "core/protocol/answers/lists.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon::handlers {
@@ -156,20 +159,18 @@ http::Response ListCertificates(const Call& call) {
       apps[name].push_back(id);
     }
   }
-  return ObjectResponse([&](ObjectWriter& out) {
-    if (!stored.orders_paused())
-      out.PutIfSet("server", stored.settings().server);
-    if (!stored.settings().wildcards.empty())
-      out.Put("wildcards", stored.settings().wildcards);
-    out.PutEach(
-        "certificates", apps, [&](const auto& each, ObjectWriter& item) {
-          item.Put("name", each.first).Put("apps", each.second);
-          item.PutIfSet("problem", call.ingress.issuer->ProblemOf(each.first));
-          const IssuedCertificate served =
-              call.ingress.issuer->CertificateOf(each.first);
-          if (!served.pem.empty()) item.Put("validUntil", served.end);
-        });
-  });
+  answers::CertificateList out;
+  if (!stored.orders_paused()) out.set_server(stored.settings().server);
+  *out.mutable_wildcards() = answers::Strings(stored.settings().wildcards);
+  for (const auto& [name, ids] : apps) {
+    answers::Certificate& item = *out.add_certificates();
+    item.set_name(name);
+    *item.mutable_apps() = answers::Strings(ids);
+    item.set_problem(call.ingress.issuer->ProblemOf(name));
+    const IssuedCertificate served = call.ingress.issuer->CertificateOf(name);
+    if (!served.pem.empty()) item.set_valid_until(FormatTimestamp(served.end));
+  }
+  return AnswerResponse(out);
 }
 
 http::Response GetCertificateBundle(const Call& call) {

@@ -12,11 +12,14 @@
 #include "core/base/outside_call.h"
 #include "core/base/text/text.h"
 #include "core/definitions/catalog/claims.h"
-#include "core/definitions/json/object.h"
 #include "core/definitions/json/text.h"
+#include "core/definitions/spec/version.h"
 #include "core/marathon/ingress/challenge_check.h"
 #include "core/network/discovery/service.h"
 #include "core/network/haproxy/port_request.h"
+#include "core/protocol/answers/common.pb.h"
+#include "core/protocol/answers/ingress.pb.h"
+#include "core/protocol/api/json.h"
 
 namespace quorate::marathon {
 namespace {
@@ -162,22 +165,21 @@ void Issuer::DropUnused() {
 
 // A load balancer knows no wildcards, and gets a copy under each host name.
 void Issuer::Publish() {
-  std::vector<std::string> names;
-  names.reserve(wanted_.size());
+  answers::CertificateBundle bundle;
+  bundle.set_thumbprint(stored_.account().thumbprint);
+  std::set<std::string> served;
   for (const auto& [name, wanted] : wanted_) {
-    if (Obstacle().empty()) names.push_back(name);
+    if (Obstacle().empty()) bundle.add_names(name);
+    served.insert(name);
   }
-  bundle_ = ObjectText([&](ObjectWriter& out) {
-    out.Put("thumbprint", stored_.account().thumbprint).Put("names", names);
-    ObjectWriter certificates = out.Object("certificates");
-    std::set<std::string> served;
-    for (const auto& [name, wanted] : wanted_) served.insert(name);
-    for (const auto& [name, record] : stored_.records()) served.insert(name);
-    for (const std::string& name : served) {
-      if (!name.starts_with('*'))
-        certificates.PutIfSet(name, CertificateOf(name).pem);
-    }
-  });
+  for (const auto& [name, record] : stored_.records()) served.insert(name);
+  for (const std::string& name : served) {
+    if (name.starts_with('*') || CertificateOf(name).pem.empty()) continue;
+    answers::TextEntry& entry = *bundle.add_certificates();
+    entry.set_key(name);
+    entry.set_value(CertificateOf(name).pem);
+  }
+  bundle_ = api::AnswerToJson(bundle);
   digest_ = absl::BytesToHexString(crypto::Sha256(bundle_));
 }
 

@@ -51,7 +51,7 @@ class Issuer {
   // Appends a sentence for each name of `spec` that has a problem.
   void AddNotes(const RunSpec& spec, std::vector<std::string>& notes) const;
 
-  // What load balancers need, as the JSON of client::CertificateBundle, and a
+  // What load balancers need, as the JSON of answers::CertificateBundle, and a
   // hash of it. Both are empty unless the account has been loaded.
   const std::string& bundle() const { return bundle_; }
   const std::string& digest() const { return digest_; }

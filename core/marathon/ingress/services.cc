@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "core/base/http/url.h"
 #include "core/definitions/spec/id.h"
+#include "core/definitions/spec/version.h"
 #include "core/framework/host/framework_host.h"
 #include "core/marathon/engine/deployments/name_servers.h"
 #include "core/marathon/http/call.h"
@@ -17,6 +18,8 @@
 #include "core/marathon/ingress/issuer.h"
 #include "core/marathon/ingress/parts.h"
 #include "core/marathon/ingress/routes.h"
+#include "core/protocol/answers/ingress.pb.h"
+#include "core/protocol/answers/lists.h"
 
 namespace quorate::marathon::handlers {
 namespace {
@@ -61,11 +64,11 @@ absl::Status NoteNameServer(const Call& call) {
 }
 
 // A load balancer that starts later must also try an unproven service.
-void AskForProbes(const Call& call, const RunSpec& app, ObjectWriter& out) {
+void AskForProbes(const Call& call, const RunSpec& app, answers::Service& out) {
   const Workload* workload = call.state().FindWorkload(app.id);
   if (workload != nullptr && workload->deployment_id.empty() &&
       workload->service_record.unproven)
-    out.Put("deploying", app.version);
+    out.set_deploying(FormatTimestamp(app.version));
 }
 
 }  // namespace
@@ -74,35 +77,35 @@ http::Response ListServices(const Call& call) {
   if (const absl::Status noted = NoteNameServer(call); !noted.ok()) {
     return MessageResponse(400, noted.message());
   }
-  const std::vector<RunSpecPtr> apps = PublishedApps(call);
   const bool with_instances = call.query.Last("embed") == "instances";
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.Put("frameworkName", call.engine.options().framework_name);
-    out.Put("barrier", call.ingress.barriers.latest_barrier());
-    if (call.ingress.issuer)
-      out.PutIfSet("certificates", call.ingress.issuer->digest());
-    if (const std::string& ip = call.ingress.floating.ip(); !ip.empty()) {
-      out.Put("floatingAddress", ip);
-      // A load balancer takes part once it finds itself among the peers.
-      out.Put("floatingPeers", call.ingress.floating.is_withheld()
-                                   ? std::vector<std::string>()
-                                   : call.ingress.balancers.Addresses());
-    }
-    out.Put("marathonIp", call.shell.options().advertise.ip);
-    if (const io::Endpoint& master = call.engine.master_endpoint();
-        !master.ip.empty()) {
-      out.Put("master", master.ToString());
-    }
-    if (with_instances) out.Put("agents", call.engine.GetAgentAddresses());
-    if (with_instances) out.Put("servers", call.engine.ServerAddresses());
-    out.PutEach("services", apps,
-                [&](const RunSpecPtr& app, ObjectWriter& item) {
-                  WriteService(call.state(), *app, item);
-                  AskForProbes(call, *app, item);
-                  if (!with_instances) return;
-                  PutServiceInstances(call.state(), *app, item);
-                });
-  });
+  // An arena saves the many small allocations of a long list.
+  google::protobuf::Arena arena;
+  auto& out =
+      *google::protobuf::Arena::CreateMessage<answers::ServiceList>(&arena);
+  out.set_framework_name(call.engine.options().framework_name);
+  out.set_barrier(call.ingress.barriers.latest_barrier());
+  if (call.ingress.issuer) out.set_certificates(call.ingress.issuer->digest());
+  out.set_floating_address(call.ingress.floating.ip());
+  // A load balancer takes part once it finds itself among the peers.
+  if (!call.ingress.floating.is_withheld())
+    *out.mutable_floating_peers() =
+        answers::Strings(call.ingress.balancers.Addresses());
+  out.set_marathon_ip(call.shell.options().advertise.ip);
+  if (const io::Endpoint& master = call.engine.master_endpoint();
+      !master.ip.empty())
+    out.set_master(master.ToString());
+  if (with_instances) {
+    out.set_embeds_instances(true);
+    *out.mutable_agents() = answers::Strings(call.engine.GetAgentAddresses());
+    answers::AddEntries(call.engine.ServerAddresses(), *out.mutable_servers());
+  }
+  for (const RunSpecPtr& app : PublishedApps(call)) {
+    answers::Service& item = *out.add_services();
+    WriteService(call.state(), *app, item);
+    AskForProbes(call, *app, item);
+    if (with_instances) PutServiceInstances(call.state(), *app, item);
+  }
+  return AnswerResponse(out);
 }
 
 }  // namespace quorate::marathon::handlers

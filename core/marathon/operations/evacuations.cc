@@ -24,7 +24,7 @@
 #include "core/marathon/state/replicas.h"
 #include "core/marathon/state/slots.h"
 #include "core/marathon/volumes/transfers.h"
-#include "core/protocol/client/operations.h"
+#include "core/protocol/answers/meanings.h"
 #include "core/protocol/problems/remedies.h"
 #include "core/protocol/wire/evacuation.h"
 
@@ -327,7 +327,7 @@ void AwaitReplacements(const Context& context,
     if (lacks_room && (proven > 0 || !request.retires())) {
       report.add_notes(absl::StrCat(
           "warning: ", line, ", and no other agent can take the rest",
-          proven == 0 ? client::kLeftDown : "", "; see ",
+          proven == 0 ? answers::kLeftDown : "", "; see ",
           problems::Advice(problems::Remedy::kExplainApp, id)));
       if (proven == 0) report.add_left_down(*report.notes().rbegin());
     } else if (report.waiting_size() < wire::kMaxEvacuationLines) {

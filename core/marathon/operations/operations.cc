@@ -9,9 +9,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/definitions/spec/id.h"
+#include "core/definitions/spec/version.h"
 #include "core/marathon/engine/agents/agent_watch.h"
 #include "core/marathon/engine/instances/maintenance.h"
 #include "core/marathon/engine/placement/wait_reason.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/operations.pb.h"
 #include "core/protocol/client/causes.h"
 
 namespace quorate::marathon {
@@ -130,25 +133,24 @@ void StoredOperations::Cancel(const Record& record) {
   End(records_.at(record.number()), absl::CancelledError("it was cancelled"));
 }
 
-client::Operation StoredOperations::ViewOf(const Record& record) const {
-  std::vector<std::string> notes;
-  if (!record.commit().empty()) notes.push_back("commit " + record.commit());
-  notes.insert(notes.end(), record.images().begin(), record.images().end());
+answers::Operation StoredOperations::ViewOf(const Record& record) const {
+  answers::Operation view;
+  view.set_id(IdOf(record));
+  view.set_kind(record.kind());
+  view.set_subject(record.subject());
+  view.set_state(absl::AsciiStrToLower(Record::State_Name(record.state())));
+  if (!record.steps().empty()) view.set_step(kOperationSteps[record.steps(0)]);
+  *view.mutable_waiting() = answers::Strings(WaitingOf(record));
+  if (!record.commit().empty()) view.add_notes("commit " + record.commit());
+  view.mutable_notes()->MergeFrom(record.images());
   if (record.version() != 0)
-    notes.push_back(absl::StrCat("version ", record.version()));
-  return {
-      .id = IdOf(record),
-      .kind = record.kind(),
-      .subject = record.subject(),
-      .state = absl::AsciiStrToLower(Record::State_Name(record.state())),
-      .step = record.steps().empty() ? "" : kOperationSteps[record.steps(0)],
-      .waiting = WaitingOf(record),
-      .notes = std::move(notes),
-      .error = record.error(),
-      .started = FormatTimestamp(io::WallTime() +
-                                 std::chrono::seconds(record.started_at())),
-      .cancellable = record.state() == Record::RUNNING,
-      .codes = {record.codes().begin(), record.codes().end()}};
+    view.add_notes(absl::StrCat("version ", record.version()));
+  *view.mutable_codes() = record.codes();
+  view.set_error(record.error());
+  view.set_started(FormatTimestamp(io::WallTime() +
+                                   std::chrono::seconds(record.started_at())));
+  view.set_cancellable(record.state() == Record::RUNNING);
+  return view;
 }
 
 std::vector<std::string> StoredOperations::WaitingOf(

@@ -17,7 +17,10 @@
 #include "core/marathon/engine/context/context.h"
 #include "core/marathon/operations/operation.pb.h"
 #include "core/marathon/operations/rebalancing.h"
-#include "core/protocol/client/operations.h"
+
+namespace quorate::answers {
+class Operation;
+}  // namespace quorate::answers
 
 namespace quorate::marathon {
 
@@ -60,7 +63,7 @@ class StoredOperations {
 
   // By number, and so oldest first.
   const std::map<uint64_t, Record>& all() const { return records_; }
-  client::Operation ViewOf(const Record& record) const;
+  answers::Operation ViewOf(const Record& record) const;
 
  private:
   Record& Add(const char* kind, const std::string& subject);

@@ -10,8 +10,8 @@
 #include "core/master/host_operations/guards.h"
 #include "core/master/host_operations/operation_store.h"
 #include "core/master/state/spare.h"
+#include "core/protocol/answers/meanings.h"
 #include "core/protocol/client/causes.h"
-#include "core/protocol/client/operations.h"
 #include "core/protocol/problems/remedies.h"
 #include "core/protocol/wire/evacuation.h"
 #include "io/status_macros.h"
@@ -63,7 +63,7 @@ const HostStep::Definition& HostStep::DefinitionOf(HostOperation::Step step) {
       {"moving instances", &HostStep::MoveInstances},
       {"looking for volumes", &HostStep::CheckVolumes},
       {"killing the remaining tasks", &HostStep::Kill},
-      {client::kStoppingStep, &HostStep::AwaitEmpty},
+      {answers::kStoppingStep, &HostStep::AwaitEmpty},
       {"waiting for the other hosts", &HostStep::AwaitHosts},
       {"marking the agent as gone", &HostStep::MarkGone},
       {"leaving the logs", &HostStep::ChangeLogs},

@@ -10,7 +10,9 @@
 #include "core/master/host_operations/guards.h"
 #include "core/master/maintenance/drain_report.h"
 #include "core/master/routing/protected_changes.h"
-#include "core/protocol/client/operations.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/operations.pb.h"
+#include "core/protocol/api/json.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {
@@ -136,29 +138,29 @@ bool MayAll(const http::Request& request, Action action) {
 
 // The details name apps, tasks and volumes. They are for the principal that
 // asked, and for those who may read the whole registry.
-client::Operation ViewOf(const HostOperations& operations,
-                         const HostOperation& operation,
-                         const http::Request& request) {
+answers::Operation ViewOf(const HostOperations& operations,
+                          const HostOperation& operation,
+                          const http::Request& request) {
   mesos::v1::TimeInfo started;
   started.set_nanoseconds(operation.started_ns());
-  client::Operation view{
-      .id = IdOf(operation),
-      .kind = operation.request().has_host() ? "leave" : "drain",
-      .subject = operation.subject(),
-      .state =
-          absl::AsciiStrToLower(HostOperation::State_Name(operation.state())),
-      .step =
-          operation.steps().empty() ? "" : HostStep::NameOf(operation.steps(0)),
-      .started = TimeText(started),
-      .cancellable = IsCancellable(operation)};
+  answers::Operation view;
+  view.set_id(IdOf(operation));
+  view.set_kind(operation.request().has_host() ? "leave" : "drain");
+  view.set_subject(operation.subject());
+  view.set_state(
+      absl::AsciiStrToLower(HostOperation::State_Name(operation.state())));
+  if (!operation.steps().empty())
+    view.set_step(HostStep::NameOf(operation.steps(0)));
+  view.set_started(TimeText(started));
+  view.set_cancellable(IsCancellable(operation));
   if (request.principal.value_or("") == operation.request().principal() ||
       MayAll(request, Action::kAccessLog)) {
-    view.waiting = operations.WaitingOf(operation.number());
-    view.notes.assign(operation.notes().begin(), operation.notes().end());
-    view.left_down.assign(operation.left_down().begin(),
-                          operation.left_down().end());
-    view.error = operation.error();
-    view.codes.assign(operation.codes().begin(), operation.codes().end());
+    *view.mutable_waiting() =
+        answers::Strings(operations.WaitingOf(operation.number()));
+    *view.mutable_notes() = operation.notes();
+    *view.mutable_left_down() = operation.left_down();
+    view.set_error(operation.error());
+    *view.mutable_codes() = operation.codes();
   }
   return view;
 }
@@ -170,10 +172,8 @@ HostOperations::Done Respond(const HostOperations& operations,
           to = std::make_shared<http::Responder>(std::move(responder))](
              const absl::StatusOr<HostOperation>& operation) {
     if (!operation.ok()) return to->Send(ErrorResponse(operation.status()));
-    std::string body;
-    json::JsonWriter writer(&body);
-    ViewOf(operations, *operation, request).Write(writer);
-    to->Send(http::Response::Json(std::move(body)));
+    to->Send(http::Response::Json(
+        api::AnswerToJson(ViewOf(operations, *operation, request))));
   };
 }
 
@@ -232,7 +232,7 @@ void ListOperations(const HostOperations& operations,
     if (id != request.query.end() && id->second != IdOf(operation)) continue;
     if (agent_id.empty() ||
         std::ranges::count(operation.agent_ids(), agent_id) > 0)
-      ViewOf(operations, operation, request).Write(writer);
+      api::WriteAnswer(ViewOf(operations, operation, request), writer);
   }
   writer.EndArray();
 }

@@ -10,24 +10,37 @@
 #include "core/base/json/value.h"
 #include "core/base/json/writer.h"
 #include "core/base/mutation.h"
-#include "core/protocol/client/services.h"
+#include "core/protocol/answers/common.pb.h"
+#include "core/protocol/answers/ingress.pb.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/client/apps.h"
+#include "core/protocol/client/decode.h"
 
 namespace quorate::discovery {
 namespace {
 
-ServicePort ParsePort(const client::ServicePort& given) {
-  ServicePort port{.number = PortOf(given.number),
-                   .tcp = absl::StrContains(given.protocol, "tcp")};
-  if (given.check) port.check = ParseHealthCheck(*given.check);
-  for (const client::ServiceEndpoint& endpoint : given.endpoints) {
-    const absl::string_view state = endpoint.state;
+ServicePort ParsePort(const answers::ServicePort& given) {
+  ServicePort port{.number = PortOf(given.service_port()),
+                   .tcp = absl::StrContains(given.protocol(), "tcp")};
+  if (given.has_health_check()) {
+    const answers::PortCheck& check = given.health_check();
+    port.check = ParseHealthCheck(client::HealthCheck{
+        .protocol = check.protocol(),
+        .path = check.path(),
+        .grace_period_seconds = check.grace_period_seconds(),
+        .interval_seconds = check.interval_seconds(),
+        .timeout_seconds = check.timeout_seconds(),
+        .max_failures = check.max_consecutive_failures()});
+  }
+  for (const answers::Endpoint& endpoint : given.endpoints()) {
+    const absl::string_view state = endpoint.state();
     const bool serves =
         state == "serving" ||
         (state == "unhealthy" && Mutated(Bug::kHaproxyKeepsUnhealthy));
-    const io::Endpoint server{endpoint.ip, PortOf(endpoint.port)};
+    const io::Endpoint server{endpoint.ip(), PortOf(endpoint.port())};
     if (!http::IsIpv4Address(server.ip) || server.port == 0) continue;
     if (serves) port.servers.insert(server);
-    if (endpoint.restarting) port.restarting.insert(server);
+    if (endpoint.restarting()) port.restarting.insert(server);
   }
   return port;
 }
@@ -37,19 +50,19 @@ std::string AddressOf(const std::string& text) {
   return http::IsIpv4Address(text) ? text : "";
 }
 
-void AddIfServing(const client::ServiceInstance& given, Service& service) {
-  ServingInstance instance{.task_id = given.task_id,
-                           .agent_ip = AddressOf(given.agent_ip),
-                           .container_ip = AddressOf(given.container_ip),
-                           .bridged = given.bridged};
-  const bool listed = given.state == "serving" || given.listed;
+void AddIfServing(const answers::ServiceInstance& given, Service& service) {
+  ServingInstance instance{.task_id = given.task_id(),
+                           .agent_ip = AddressOf(given.agent_ip()),
+                           .container_ip = AddressOf(given.container_ip()),
+                           .bridged = given.bridged()};
+  const bool listed = given.state() == "serving" || given.listed();
   if (!listed || instance.agent_ip.empty()) return;
-  for (const client::BoundPort& item : given.ports) {
+  for (const answers::BoundPort& item : given.ports()) {
     InstancePort& port = instance.ports.emplace_back();
-    port.name = item.name;
-    port.protocols = item.protocols;
-    port.host_port = PortOf(item.host_port);
-    port.container_port = PortOf(item.container_port);
+    port.name = item.name();
+    port.protocols = answers::ToVector(item.protocols());
+    port.host_port = PortOf(item.host_port());
+    port.container_port = PortOf(item.container_port());
   }
   service.instances.push_back(std::move(instance));
 }
@@ -85,14 +98,14 @@ void EncodeRoutes(const Service& service, json::JsonWriter& out) {
   if (service.in_doubt) out.Key("inDoubt").Bool(true);
 }
 
-void ParseRoutes(const client::Routes& given, Service& service) {
-  service.labels = given.labels;
-  service.in_doubt = given.in_doubt;
-  for (const client::ServicePort& port : given.ports) {
+// `given` is a service or one of its versions.
+void ParseRoutes(const auto& given, Service& service) {
+  service.labels = answers::ToMap(given.labels());
+  for (const answers::ServicePort& port : given.ports()) {
     service.ports.push_back(ParsePort(port));
-    for (const client::ServiceEndpoint& endpoint : port.endpoints) {
-      if (endpoint.state == "stopping")
-        service.stopping_task_ids.insert(endpoint.task_id);
+    for (const answers::Endpoint& endpoint : port.endpoints()) {
+      if (endpoint.state() == "stopping")
+        service.stopping_task_ids.insert(endpoint.task_id());
     }
   }
 }
@@ -152,37 +165,39 @@ absl::StatusOr<Services> ParseServices(absl::string_view body,
                                        MarathonInfo& info) {
   absl::StatusOr<json::Value> json = json::Parse(body);
   if (!json.ok()) return json.status();
-  const auto list = client::Decode<client::ServiceList>(std::move(json));
+  const auto list = client::Decode<answers::ServiceList>(std::move(json));
   if (!list.ok()) return absl::InvalidArgumentError(list.status().message());
-  info = {.framework_name = list->framework_name,
-          .ip = AddressOf(list->marathon_ip),
-          .master = io::ParseEndpoint(list->master).value_or(io::Endpoint()),
-          .barrier = list->barrier,
-          .certificates = list->certificates,
-          .floating_address = AddressOf(list->floating_address)};
-  for (const std::string& ip : list->floating_peers) {
+  info = {.framework_name = list->framework_name(),
+          .ip = AddressOf(list->marathon_ip()),
+          .master = io::ParseEndpoint(list->master()).value_or(io::Endpoint()),
+          .barrier = list->barrier(),
+          .certificates = list->certificates(),
+          .floating_address = AddressOf(list->floating_address())};
+  for (const std::string& ip : list->floating_peers()) {
     if (http::IsIpv4Address(ip)) info.floating_peers.insert(ip);
   }
-  for (const std::string& item : list->agents) {
+  for (const std::string& item : list->agents()) {
     const absl::StatusOr<io::Endpoint> agent = io::ParseEndpoint(item);
     if (agent.ok() && http::IsIpv4Address(agent->ip))
       info.agents.insert(*agent);
   }
-  for (const auto& [name, ip] : list->servers) {
-    if (http::IsIpv4Address(ip)) info.servers[name] = ip;
+  for (const answers::TextEntry& server : list->servers()) {
+    if (http::IsIpv4Address(server.value()))
+      info.servers[server.key()] = server.value();
   }
   Services services;
-  for (const client::ServedApp& app : list->services) {
-    Service& service = services[app.id];
-    service.since = app.claims_since;
-    service.deploying = app.deploying;
-    service.gets_every_client = app.gets_every_client;
-    service.contested_claims = app.contested_claims;
-    ParseRoutes(app.routes, service);
-    for (const client::Routes& version : app.versions) {
+  for (const answers::Service& app : list->services()) {
+    Service& service = services[app.id()];
+    service.since = app.claims_since();
+    service.deploying = app.deploying();
+    service.gets_every_client = app.gets_every_client();
+    service.contested_claims = answers::ToMap(app.contested_claims());
+    ParseRoutes(app, service);
+    for (const answers::ServiceVersion& version : app.versions()) {
       ParseRoutes(version, service.versions.emplace_back());
+      service.versions.back().in_doubt = version.in_doubt();
     }
-    for (const client::ServiceInstance& instance : app.instances) {
+    for (const answers::ServiceInstance& instance : app.instances()) {
       AddIfServing(instance, service);
     }
   }

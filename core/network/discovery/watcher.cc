@@ -12,7 +12,8 @@
 #include "core/base/http/url.h"
 #include "core/base/json/value.h"
 #include "core/base/mutation.h"
-#include "core/protocol/client/services.h"
+#include "core/protocol/client/apps.h"
+#include "core/protocol/client/decode.h"
 
 namespace quorate::discovery {
 namespace {

@@ -11,7 +11,9 @@
 #include "absl/strings/strip.h"
 #include "core/base/crypto/secret.h"
 #include "core/network/haproxy/port_request.h"
-#include "core/protocol/client/certificates.h"
+#include "core/protocol/answers/ingress.pb.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/client/decode.h"
 #include "io/status_macros.h"
 
 namespace quorate::haproxy {
@@ -20,14 +22,14 @@ namespace {
 constexpr char kBundleFile[] = "/bundle.json";
 
 // The names and the thumbprint go into paths and into the configuration.
-bool IsWellFormed(const client::CertificateBundle& bundle) {
+bool IsWellFormed(const answers::CertificateBundle& bundle) {
   const auto is_base64url = [](char c) {
     return absl::ascii_isalnum(c) || c == '-' || c == '_';
   };
-  return std::ranges::all_of(bundle.thumbprint, is_base64url) &&
-         std::ranges::all_of(bundle.names, IsCertifiable) &&
-         std::ranges::all_of(bundle.certificates, [](const auto& each) {
-           return IsCertifiable(each.first);
+  return std::ranges::all_of(bundle.thumbprint(), is_base64url) &&
+         std::ranges::all_of(bundle.names(), IsCertifiable) &&
+         std::ranges::all_of(bundle.certificates(), [](const auto& each) {
+           return IsCertifiable(each.key());
          });
 }
 
@@ -42,20 +44,21 @@ absl::Status WriteIfChanged(io::Disk& disk, const std::string& path,
 absl::StatusOr<PublicCertificates> WriteBundle(io::Disk& disk,
                                                const std::string& directory,
                                                const std::string& text) {
-  const auto bundle = client::DecodeText<client::CertificateBundle>(text);
+  const auto bundle = client::DecodeText<answers::CertificateBundle>(text);
   RETURN_IF_ERROR(bundle.status());
   if (!IsWellFormed(*bundle)) {
     return absl::InternalError("Marathon has sent a malformed name");
   }
   PublicCertificates result{
       .digest = absl::BytesToHexString(crypto::Sha256(text)),
-      .thumbprint = bundle->thumbprint,
-      .challenged = {bundle->names.begin(), bundle->names.end()},
+      .thumbprint = bundle->thumbprint(),
+      .challenged = {bundle->names().begin(), bundle->names().end()},
       .directory = directory};
   RETURN_IF_ERROR(disk.MakeDirectories(directory));
   RETURN_IF_ERROR(
       disk.SyncDirectory(directory.substr(0, directory.rfind('/') + 1)));
-  for (const auto& [name, pem] : bundle->certificates) {
+  const auto certificates = answers::ToMap(bundle->certificates());
+  for (const auto& [name, pem] : certificates) {
     RETURN_IF_ERROR(
         WriteIfChanged(disk, absl::StrCat(directory, "/", name, ".pem"), pem));
   }
@@ -67,8 +70,7 @@ absl::StatusOr<PublicCertificates> WriteBundle(io::Disk& disk,
     if (!file.ends_with(".pem")) continue;
     const std::string name(absl::StripSuffix(file, ".pem"));
     // A Marathon that was restored from a backup may lack a certificate.
-    if (bundle->certificates.contains(name) ||
-        result.challenged.contains(name)) {
+    if (certificates.contains(name) || result.challenged.contains(name)) {
       result.issued.insert(name);
       absl::StrAppend(&list, file, "\n");
     } else {

@@ -54,7 +54,7 @@ class Reporter {
   void SetHttps(bool has_https);
 
   // Offers this balancer, which has the IP address `address`, for the floating
-  // address. `state` is client::Balancer::floating.
+  // address. `state` is answers::Balancer::floating.
   void SetFloating(const std::string& address, const std::string& state);
 
   // Says in each report that this balancer serves nothing.

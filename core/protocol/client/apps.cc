@@ -88,4 +88,9 @@ void MarathonInfo::Read(const Field& in) {
   posts_events = in.Has("event_subscriber");
 }
 
+void Event::Read(const Field& in) {
+  in.Optional("appId", app_id);
+  in.Optional("runSpecId", app_id);
+}
+
 }  // namespace quorate::client

@@ -133,6 +133,14 @@ struct MarathonInfo {
   void Read(const Field& in);
 };
 
+// An event of /v2/events.
+struct Event {
+  // Empty unless it is about one app or pod.
+  std::string app_id;
+
+  void Read(const Field& in);
+};
+
 }  // namespace quorate::client
 
 #endif  // QUORATE_CORE_PROTOCOL_CLIENT_APPS_H_

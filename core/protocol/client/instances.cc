@@ -72,22 +72,4 @@ void PodStatus::Read(const Field& in) {
   in.Optional("instances", instances);
 }
 
-void Reservation::Read(const Field& in) {
-  in.Required("instanceId", instance_id);
-  in.Required("appId", app_id);
-  in.Required("goal", goal);
-  in.Required("host", host);
-  in.Optional("slaveId", agent_id);
-  in.Required("inUse", in_use);
-  in.Optional("adopted", adopted);
-  in.Optional("spare", spare);
-  in.Optional("localVolumes", volumes);
-}
-
-bool Reservation::is_released() const { return goal == "release"; }
-
-void ReservationList::Read(const Field& in) {
-  in.Required("reservations", reservations);
-}
-
 }  // namespace quorate::client

@@ -1,5 +1,5 @@
-// The tasks, pod instances and reservations of Quorate's Marathon, and of
-// Marathon 1.4 to 1.11.
+// The tasks and pod instances of Quorate's Marathon, and of Marathon 1.4 to
+// 1.11.
 
 #ifndef QUORATE_CORE_PROTOCOL_CLIENT_INSTANCES_H_
 #define QUORATE_CORE_PROTOCOL_CLIENT_INSTANCES_H_
@@ -106,32 +106,6 @@ struct PodStatus {
 
   std::string id;
   std::vector<PodInstance> instances;  // The original omits an empty list.
-
-  void Read(const Field& in);
-};
-
-struct Reservation {
-  static constexpr char kSubject[] = "Marathon's reservation";
-
-  std::string instance_id;
-  std::string app_id;
-  std::string goal;
-  std::string host;
-  std::string agent_id;
-  bool in_use = false;
-  bool adopted = false;
-  bool spare = false;
-  std::vector<LocalVolume> volumes;
-
-  bool is_released() const;
-  void Read(const Field& in);
-};
-
-// /v2/quorate/reservations.
-struct ReservationList {
-  static constexpr char kSubject[] = "Marathon's list of reservations";
-
-  std::vector<Reservation> reservations;
 
   void Read(const Field& in);
 };

@@ -85,34 +85,4 @@ void MaintenanceStatus::Read(const Field& in) {
   in.Optional("down_machines", down);
 }
 
-void DrainingInstance::Read(const Field& in) {
-  in.Required("id", id);
-  in.Required("appId", app_id);
-  in.Required("state", state);
-  in.Optional("reason", reason);
-}
-
-void ServiceDrain::Read(const Field& in) {
-  in.Required("frameworkId", framework_id);
-  in.Required("instances", instances);
-}
-
-void Move::Read(const Field& in) {
-  in.Required("from", from);
-  in.Required("to", to);
-}
-
-void AppMoves::Read(const Field& in) {
-  in.Required("id", id);
-  in.Required("moves", moves);
-  in.Required("moving", moving);
-  in.Optional("obstacle", obstacle);
-}
-
-void RebalancePlan::Read(const Field& in) { in.Required("apps", apps); }
-
-void CancelledMoves::Read(const Field& in) {
-  in.Required("cancelled", cancelled);
-}
-
 }  // namespace quorate::client

@@ -1,4 +1,4 @@
-// Drains, maintenance windows, and the moves of instances.
+// Drains and maintenance windows.
 
 #ifndef QUORATE_CORE_PROTOCOL_CLIENT_MAINTENANCE_H_
 #define QUORATE_CORE_PROTOCOL_CLIENT_MAINTENANCE_H_
@@ -114,60 +114,6 @@ struct MaintenanceStatus {
 
   std::vector<DrainingMachine> draining;
   std::vector<Machine> down;
-
-  void Read(const Field& in);
-};
-
-struct DrainingInstance {
-  std::string id;
-  std::string app_id;
-  // "staying", "moving", "failing", "resident", ...
-  std::string state;
-  std::string reason;
-
-  void Read(const Field& in);
-};
-
-// /v2/quorate/drains/AGENT.
-struct ServiceDrain {
-  static constexpr char kSubject[] = "Marathon's report on the agent";
-
-  std::string framework_id;
-  std::vector<DrainingInstance> instances;
-
-  void Read(const Field& in);
-};
-
-struct Move {
-  std::string from;
-  std::string to;
-
-  void Read(const Field& in);
-};
-
-struct AppMoves {
-  std::string id;
-  std::vector<Move> moves;
-  uint64_t moving = 0;  // Moves that were already under way.
-  std::string obstacle;
-
-  void Read(const Field& in);
-};
-
-// POST /v2/quorate/rebalance.
-struct RebalancePlan {
-  static constexpr char kSubject[] = "Marathon's list of moves";
-
-  std::vector<AppMoves> apps;
-
-  void Read(const Field& in);
-};
-
-// DELETE /v2/quorate/rebalance.
-struct CancelledMoves {
-  static constexpr char kSubject[] = "Marathon's list of cancelled moves";
-
-  std::vector<json::Value> cancelled;
 
   void Read(const Field& in);
 };

@@ -6,7 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/json/copy.h"
-#include "core/protocol/client/sources.h"
+#include "core/protocol/answers/projects.pb.h"
+#include "core/protocol/client/decode.h"
 #include "sim/user/model/steps.h"
 
 namespace quorate::sim::stack::model {
@@ -18,8 +19,8 @@ constexpr char kFollowNews[] =
 
 enum class Push { kGood, kSlow, kFlaky, kReadme, kBroken, kHangs, kCrashes };
 
-client::Source NewsSource(Model& m) {
-  return client::As<client::Source>(m.Ask(kNewsSource));
+answers::Source NewsSource(Model& m) {
+  return client::As<answers::Source>(m.Ask(kNewsSource));
 }
 
 int HeadRelease(const Model& m) { return m.followed.releases.rbegin()->first; }
@@ -65,19 +66,19 @@ void PushCommit(Model& m, Push kind) {
                       " commit ", news.git.head()));
   // A command that has failed may still arrive.
   news.may_be_overruled &= !m.checks.IsCalmSince(*news.unsettled_since);
-  const client::Source source = NewsSource(m);
-  if (source.id.empty()) {
+  const answers::Source source = NewsSource(m);
+  if (source.id().empty()) {
     AskForHead(m);
     m.Run(kFollowNews, FactsOfAll(m));
   } else if (m.Chance(30)) {
     // A load balancer that is down takes no call, and the poll finds the
     // commit.
     m.OneOf(m.stack.product.balancers)
-        ->CallHook(source.hook.substr(source.hook.find("news/")));
+        ->CallHook(source.hook().substr(source.hook().find("news/")));
   } else if (m.Chance(70)) {
     const io::Instant began = m.now();
     const auto answer =
-        m.stack.mesos.Master({.method = "POST", .target = source.hook});
+        m.stack.mesos.Master({.method = "POST", .target = source.hook()});
     m.checks.WhenCalm("a hook is accepted", began,
                       answer.ok() || m.stack.faults.lasting(),
                       answer.status().message());
@@ -134,14 +135,14 @@ bool RollCommitBack(Model& m) {
     PushAnyCommit(m);
     m.stack.world.RunFor(m.Seconds(1, 12));
   }
-  const client::Source before = NewsSource(m);
-  const bool is_head = before.commit == news.git.head();
+  const answers::Source before = NewsSource(m);
+  const bool is_head = before.commit() == news.git.head();
   news.may_be_overruled = true;
   const Exit exit =
       m.Run("rollback news", FactsOfAll(m) | kNoVersion | kMissing | kDefect |
                                  If(!is_head, kNewCommit));
   const bool goes_back = absl::StrContains(exit.output, "return to version");
-  if (is_head && !before.operation.empty() && !before.is_submitted &&
+  if (is_head && !before.operation().empty() && !before.has_deployment_id() &&
       news.git.commits.back().build_time > 60min)
     m.checks.WhenCalm("a rollback during a build keeps the running version",
                       *news.unsettled_since, !goes_back, exit.output);
@@ -156,7 +157,7 @@ bool RollCommitBack(Model& m) {
   Followed::Release& head = news.releases.at(HeadRelease(m));
   head.is_cancelled |= head.migrations.empty() && head.requests == 1 &&
                        absl::StrContains(exit.message, "running version stays");
-  if (head.is_cancelled || (goes_back && before.status == "deployed"))
+  if (head.is_cancelled || (goes_back && before.status() == "deployed"))
     news.possible.erase(HeadRelease(m));
   return true;
 }
@@ -183,13 +184,14 @@ bool ChangeFollowing(Model& m) {
 std::string FindCommitUnderWay(Model& m) {
   const Followed& news = m.followed;
   const json::Value shown = m.Ask(kNewsSource);
-  const auto source = client::As<client::Source>(shown);
+  const auto source = client::As<answers::Source>(shown);
   const bool hangs = news.git.commits.back().build_time > 60min;
   const bool is_over =
-      source.commit == news.git.head() && (hangs || source.operation.empty()) &&
-      !(source.retries && news.releases.at(HeadRelease(m)).works);
-  if (source.is_restored && !source.waiting_commit.empty() &&
-      !source.is_submitted) {
+      source.commit() == news.git.head() &&
+      (hangs || source.operation().empty()) &&
+      !(source.retries() && news.releases.at(HeadRelease(m)).works);
+  if (source.restored() && !source.waiting_commit().empty() &&
+      !source.has_deployment_id()) {
     const std::string problems =
         json::ToText(m.AskMaster("/ui/problems?fresh=true"));
     if (!absl::StrContains(problems, "'mesos follow news --now'"))
@@ -254,7 +256,7 @@ void PushAfterBackup(Model& m) {
 void SettleFollowed(Model& m) {
   Followed& news = m.followed;
   if (news.releases.empty()) return;
-  if (NewsSource(m).id.empty() && news.unsettled_since) {
+  if (NewsSource(m).id().empty() && news.unsettled_since) {
     AskForHead(m);
     m.Run(kFollowNews);
   }
@@ -265,24 +267,25 @@ void SettleFollowed(Model& m) {
                    [&] { return FindCommitUnderWay(m); });
     return NewsSource(m);
   };
-  const client::Source source = await();
+  const answers::Source source = await();
   const io::Instant since = news.unsettled_since.value_or(m.now());
-  if (source.status == "deployed") {
+  if (source.status() == "deployed") {
     m.checks.Always(
         "a commit that is shown as deployed was asked for and works",
-        news.possible.contains(HeadRelease(m)), source.commit);
+        news.possible.contains(HeadRelease(m)), source.commit());
   } else {
     if (m.obstructed_at < since && !news.may_be_overruled)
       m.checks.WhenCalm("a good commit is deployed", since,
-                        !news.releases.at(HeadRelease(m)).works, source.status,
-                        ": ", source.error, "\n", source.log);
+                        !news.releases.at(HeadRelease(m)).works,
+                        source.status(), ": ", source.error(), "\n",
+                        source.log());
     // A first deployment that fails has no version to return to.
     if (!news.possible.contains(0)) AwaitRelease(m, news.possible);
     PushCommit(m, Push::kGood);
-    const client::Source repaired = await();
+    const answers::Source repaired = await();
     m.checks.Always("a good commit repairs a followed project",
-                    repaired.status == "deployed", repaired.error, "\n",
-                    repaired.log);
+                    repaired.status() == "deployed", repaired.error(), "\n",
+                    repaired.log());
   }
   news.possible = {HeadRelease(m)};
   AwaitRelease(m, news.possible);

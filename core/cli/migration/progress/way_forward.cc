@@ -9,9 +9,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/cli/migration/progress/next_step.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/apps.h"
 #include "core/protocol/client/cluster.h"
-#include "core/protocol/client/instances.h"
+#include "core/protocol/client/decode.h"
 #include "core/protocol/client/maintenance.h"
 
 namespace quorate::migration {
@@ -74,18 +75,18 @@ class WayForward {
   }
 
   // True if the record of a resident instance names an agent that is here.
-  bool IsAdopted(const client::Reservation& record) const {
-    const std::string& host = record.host;
+  bool IsAdopted(const answers::Reservation& record) const {
+    const std::string& host = record.host();
     return current_.Serves(host) &&
-           current_.AgentOn(host).id == record.agent_id;
+           current_.AgentOn(host).id == record.agent_id();
   }
 
   Step AdoptInstances() const {
     for (const auto& [id, app] : current_.apps) {
       for (const json::Value* idle : app.idle) {
-        const auto record = client::As<client::Reservation>(*idle);
-        const std::string& host = record.host;
-        if (record.adopted && !IsAdopted(record) && current_.Serves(host) &&
+        const auto record = client::As<answers::Reservation>(*idle);
+        const std::string& host = record.host();
+        if (record.adopted() && !IsAdopted(record) && current_.Serves(host) &&
             HasVolumeOf(record, host)) {
           return NextStep{
               absl::StrCat("Tell Marathon about the volumes on ", host, "."),
@@ -96,10 +97,11 @@ class WayForward {
     return std::nullopt;
   }
 
-  bool HasVolumeOf(const client::Reservation& record,
+  bool HasVolumeOf(const answers::Reservation& record,
                    const std::string& host) const {
-    return !record.volumes.empty() &&
-           current_.VolumesOn(host).contains(record.volumes.front().id);
+    return !record.local_volumes().empty() &&
+           current_.VolumesOn(host).contains(
+               record.local_volumes(0).persistence_id());
   }
 
   bool CanDeactivate() const {
@@ -153,8 +155,8 @@ class WayForward {
     return std::min<int64_t>(
         free, std::ssize(current.instances) +
                   std::ranges::count_if(current.idle, [&](const auto* idle) {
-                    const auto record = client::As<client::Reservation>(*idle);
-                    return IsAdopted(record) && !record.spare;
+                    const auto record = client::As<answers::Reservation>(*idle);
+                    return IsAdopted(record) && !record.spare();
                   }));
   }
 

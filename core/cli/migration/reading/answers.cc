@@ -7,6 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/json/large_json.h"
 #include "core/cli/migration/definitions.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/cluster.h"
 #include "core/protocol/client/instances.h"
 #include "core/protocol/wire/names.h"
@@ -221,11 +223,11 @@ absl::Status AddIdleResidents(absl::string_view body, Export& out) {
   RETURN_IF_ERROR(ReadList(body, "reservations", Into(reservations, "appId")));
   Value::Array released;
   for (const Value& record : reservations) {
-    const auto each = client::Decode<client::Reservation>(record);
+    const auto each = client::Decode<quorate::answers::Reservation>(record);
     RETURN_IF_ERROR(each.status());
-    if (each->is_released()) released.emplace_back(each->instance_id);
-    if (each->in_use || each->is_released()) continue;
-    out.instances.push_back(With(record, "id", Value(each->instance_id)));
+    if (IsReleased(*each)) released.emplace_back(each->instance_id());
+    if (each->in_use() || IsReleased(*each)) continue;
+    out.instances.push_back(With(record, "id", Value(each->instance_id())));
   }
   if (!released.empty())
     out.marathon = With(out.marathon, "released", Value(std::move(released)));

@@ -13,6 +13,8 @@
 #include "core/definitions/spec/id.h"
 #include "core/marathon/http/views/pods.h"
 #include "core/marathon/http/views/tasks.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/api/json.h"
 
 namespace quorate::marathon {
 namespace {
@@ -172,7 +174,8 @@ void WriteAppInfo(const State& state, const RunSpec& app,
   }
   if (embeds.tasks) out.PutEach("tasks", instances, WriteEmbeddedTask);
   if (embeds.readiness) PutReadinessResults(instances, out);
-  if (embeds.last_failure && workload) PutLastTaskFailure(*workload, out);
+  if (embeds.last_failure && workload && workload->last_failure)
+    api::WriteAnswer(LastFailureOf(*workload), out.Key("lastTaskFailure"));
   if (embeds.task_stats) PutTaskStats(app, instances, now, out);
 }
 

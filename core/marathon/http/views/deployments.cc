@@ -19,6 +19,8 @@
 #include "core/marathon/http/views/offers.h"
 #include "core/marathon/http/views/tasks.h"
 #include "core/marathon/state/plan.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/api/json.h"
 
 namespace quorate::marathon {
 namespace {
@@ -96,31 +98,30 @@ void WriteStep(const Step& step, ObjectWriter& out) {
   out.PutEach("actions", step, WriteAction);
 }
 
-void PutCanary(const Workload& workload, ObjectWriter& out) {
+std::optional<answers::Canary> CanaryOf(const Workload& workload) {
   static constexpr absl::string_view kPhases[] = {"starting", "held",
                                                   "promoted"};
   // Before its step, the active definition is still the stable one.
-  if (!workload.canary || !workload.deploying) return;
+  if (!workload.canary || !workload.deploying) return std::nullopt;
   const CanaryPolicy policy = CanaryPolicyOf(*workload.active);
   const int available =
       workload.instances.Count(Config::kCurrent, Availability::kAvailable);
-  ObjectWriter canary = out.Object("canary");
-  canary.Put("state", NameOf(workload.canary->phase, kPhases));
-  canary.Put("instances", policy.instances);
-  canary.Put("available", std::min(available, policy.instances));
+  answers::Canary canary;
+  canary.set_state(std::string(NameOf(workload.canary->phase, kPhases)));
+  canary.set_instances(policy.instances);
+  canary.set_available(std::min(available, policy.instances));
   if (workload.AwaitsPromotion()) {
-    std::vector<absl::string_view> tasks;
+    canary.set_awaits_promotion(true);
     for (const auto& [id, instance] : workload.instances.all()) {
       if (!workload.instances.IsCurrent(instance)) continue;
-      for (const Task& task : instance.tasks) tasks.emplace_back(task.id);
+      for (const Task& task : instance.tasks) canary.add_task_ids(task.id);
     }
-    canary.Put("taskIds", tasks);
   }
-  if (FailsToScaleStable(workload)) canary.Put("stableFails", true);
-  if (policy.promote_after) {
-    canary.Put("promoteAfterSeconds",
-               *policy.promote_after / std::chrono::seconds(1));
-  }
+  canary.set_stable_fails(FailsToScaleStable(workload));
+  if (policy.promote_after)
+    canary.set_promote_after_seconds(*policy.promote_after /
+                                     std::chrono::seconds(1));
+  return canary;
 }
 
 void WriteDeployment(const State& state, const Deployment& deployment,
@@ -142,8 +143,9 @@ void WriteDeployment(const State& state, const Deployment& deployment,
       [&](const Action& action, ObjectWriter& item) {
         WriteAction(action, item);
         PutReadinessResults(InstancesOf(state, action.id), item);
-        if (const Workload* workload = state.FindWorkload(action.id))
-          PutCanary(*workload, item);
+        const Workload* workload = state.FindWorkload(action.id);
+        if (const auto canary = workload ? CanaryOf(*workload) : std::nullopt)
+          api::WriteAnswer(*canary, item.Key("canary"));
       });
   out.Put("currentStep", deployment.step + 1);
   out.Put("totalSteps", plan.steps.size());

@@ -3,19 +3,25 @@
 #ifndef QUORATE_CORE_MARATHON_HTTP_VIEWS_DEPLOYMENTS_H_
 #define QUORATE_CORE_MARATHON_HTTP_VIEWS_DEPLOYMENTS_H_
 
+#include <optional>
+
 #include "core/definitions/json/object.h"
 #include "core/marathon/http/views/warnings.h"
 #include "core/marathon/state/state.h"
 #include "io/clock.h"
 
+namespace quorate::answers {
+class Canary;
+}  // namespace quorate::answers
+
 namespace quorate::marathon {
 
 void WriteStep(const Step& step, ObjectWriter& out);
 
-// An item of GET /v2/deployments.
-// Adds "canary" if a deployment with canaries locks `workload`.
-void PutCanary(const Workload& workload, ObjectWriter& out);
+// No value unless a deployment with canaries locks `workload`.
+std::optional<answers::Canary> CanaryOf(const Workload& workload);
 
+// An item of GET /v2/deployments.
 void WriteDeployment(const State& state, const Deployment& deployment,
                      ObjectWriter& out);
 

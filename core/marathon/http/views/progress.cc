@@ -14,6 +14,7 @@
 #include "core/definitions/spec/names.h"
 #include "core/definitions/spec/policy.h"
 #include "core/definitions/spec/service_policies.h"
+#include "core/definitions/spec/version.h"
 #include "core/marathon/engine/instances/service_watch.h"
 #include "core/marathon/engine/instances/summary.h"
 #include "core/marathon/engine/rules/agent_coverage.h"
@@ -22,6 +23,8 @@
 #include "core/marathon/http/views/tasks.h"
 #include "core/marathon/planning/rebalance.h"
 #include "core/marathon/planning/rollout.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/answers/lists.h"
 #include "core/protocol/problems/remedies.h"
 #include "core/protocol/wire/names.h"
 
@@ -135,9 +138,8 @@ std::string LaunchMessage(const Instances& instances) {
 }
 
 // An instance on a silent host is not known to run, or to be healthy.
-void PutKnownCounts(const Instances& instances, ObjectWriter& out) {
+void PutKnownCounts(const Instances& instances, answers::AppSummary& out) {
   TaskCounts counts;
-  std::vector<std::string> silent;
   int64_t unchecked = 0;
   for (const Instance* instance : instances) {
     if (instance->suspicion == Suspicion::kNone) {
@@ -146,22 +148,24 @@ void PutKnownCounts(const Instances& instances, ObjectWriter& out) {
         unchecked += task.process.lacks_check ? 1 : 0;
       continue;
     }
-    for (const Task& task : instance->tasks) silent.push_back(task.id);
+    for (const Task& task : instance->tasks)
+      out.add_suspected_task_ids(task.id);
   }
-  out.Put("staged", counts.staged).Put("running", counts.running);
-  out.Put("healthy", counts.healthy).Put("unhealthy", counts.unhealthy);
-  if (unchecked > 0) out.Put("unchecked", unchecked);
-  out.PutIfSet("suspectedTaskIds", silent);
+  out.set_staged(counts.staged);
+  out.set_running(counts.running);
+  out.set_healthy(counts.healthy);
+  out.set_unhealthy(counts.unhealthy);
+  out.set_unchecked(unchecked);
 }
 
 void PutVerdictOn(const Engine& engine, const Workload& workload,
-                  ObjectWriter& out) {
+                  answers::AppSummary& out) {
   std::optional<ServiceVerdict> verdict = engine.services().VerdictOn(workload);
   if (!verdict || workload.Wanted() == 0) return;
   if (workload.deployment_id.empty()) verdict->time_left.reset();
   verdict->waived = workload.service_record.waived;
-  PutVerdict(*verdict, out);
-  out.Put("hasWorked", !workload.service_record.unproven);
+  *out.mutable_verdict() = DescribeVerdict(*verdict);
+  out.set_has_worked(!workload.service_record.unproven);
 }
 
 // Why queued instances wait, as far as commands give different advice.
@@ -199,54 +203,53 @@ std::string AddressOfRoute(const Engine& engine, const std::string& floating_ip,
 
 void PutAddresses(const Engine& engine, const std::string& floating_ip,
                   const Workload& workload, const RunSpec& spec,
-                  ObjectWriter& out) {
+                  answers::AppSummary& out) {
   const std::set<int> ports = engine.AnsweringPorts(workload);
   if (ports.empty() || !UsesBalancers(spec)) return;
-  std::vector<std::string> addresses;
   for (const ServiceRoute& route : RoutesOf(spec)) {
     const std::string address = AddressOfRoute(engine, floating_ip, route);
     if (!address.empty() && ports.contains(route.port.container_port))
-      addresses.push_back(address);
+      out.add_answers_at(address);
   }
-  out.PutIfSet("answersAt", addresses);
+}
+
+void PutDefinitionFacts(const RunSpec& spec, answers::AppSummary& out) {
+  out.set_kind(spec.app() ? "app" : "pod");
+  out.set_version(FormatTimestamp(spec.version));
+  out.set_has_health_checks(HasHealthChecks(spec));
+  if (IsScheduled(spec)) out.set_job(wire::JobOfService(spec.id));
+  const ResourceSpec resources = InstanceResources(spec);
+  out.set_cpus(resources.cpus);
+  out.set_mem(resources.mem);
 }
 
 }  // namespace
 
 void WriteSummary(const Engine& engine, const std::string& floating_ip,
-                  const Workload& workload, io::Instant now, ObjectWriter& out,
-                  const WarningsById& warnings) {
+                  const Workload& workload, io::Instant now,
+                  const WarningsById& warnings, answers::AppSummary& out) {
   const auto found = warnings.find(workload.id);
   const Warnings own = found == warnings.end() ? Warnings() : found->second;
   const RunSpecPtr spec = engine.state().catalog.FindSpec(workload.id);
   const Instances instances = InstancesOf(engine.state(), workload.id);
   const ServiceSummary summary = engine.SummaryOf(workload);
 
-  out.Put("id", workload.id)
-      .Put("status", StatusOf(workload, spec.get(), own, now));
-  out.Put("instances", summary.wanted);
-  if (spec) {
-    out.Put("kind", spec->app() ? "app" : "pod").Put("version", spec->version);
-    out.Put("hasHealthChecks", HasHealthChecks(*spec));
-    if (IsScheduled(*spec)) out.Put("job", wire::JobOfService(spec->id));
-    const ResourceSpec resources = InstanceResources(*spec);
-    out.Put("cpus", resources.cpus).Put("mem", resources.mem);
-  }
+  out.set_id(workload.id);
+  out.set_status(std::string(StatusOf(workload, spec.get(), own, now)));
+  out.set_instances(summary.wanted);
+  if (spec) PutDefinitionFacts(*spec, out);
   PutKnownCounts(instances, out);
-  out.Put("outdated", summary.outdated.all);
-  out.PutIfSet("deploymentId", workload.deployment_id);
-  if (spec && PoliciesOf(*spec).has_time_to_settle) {
-    out.Put("unsettled", summary.unsettled);
-  }
+  out.set_outdated(summary.outdated.all);
+  out.set_deployment_id(workload.deployment_id);
+  if (spec && PoliciesOf(*spec).has_time_to_settle)
+    out.set_unsettled(summary.unsettled);
   PutVerdictOn(engine, workload, out);
-  if (workload.queue) out.Put("queueCause", QueueCauseOf(workload, own, now));
-  PutCanary(workload, out);
+  if (workload.queue) out.set_queue_cause(QueueCauseOf(workload, own, now));
+  if (auto canary = CanaryOf(workload))
+    *out.mutable_canary() = *std::move(canary);
   if (spec && own.obstacle.empty())
     PutAddresses(engine, floating_ip, workload, *spec, out);
-  if (const auto moving =
-          std::ranges::count(instances, true, &Instance::evacuating)) {
-    out.Put("moving", moving);
-  }
+  out.set_moving(std::ranges::count(instances, true, &Instance::evacuating));
   std::string reason = engine.WaitReason(workload);
   for (const std::string& cause : Shortfalls(workload)) {
     absl::StrAppend(&reason, "; ", cause);
@@ -256,25 +259,31 @@ void WriteSummary(const Engine& engine, const std::string& floating_ip,
                     "latest status: ", message);
   }
   const Warnings all = WithLiveWarnings(workload, own);
-  out.PutIfSet("reason", reason).PutIfSet("warnings", all.Sentences());
-  out.PutIfSet("codes", all.Codes());
-  if (spec && spec->instances > 0) out.PutIfSet("obstacle", own.obstacle);
-  PutLastTaskFailure(workload, out);
-  if (workload.last_failure &&
-      engine.state().agents.IsSilent(workload.last_failure->agent_id))
-    out.Put("failureHostSilent", true);
+  out.set_reason(std::move(reason));
+  *out.mutable_warnings() = answers::Strings(all.Sentences());
+  *out.mutable_codes() = answers::Strings(all.Codes());
+  if (spec && spec->instances > 0) out.set_obstacle(own.obstacle);
+  if (workload.last_failure) {
+    *out.mutable_last_task_failure() = LastFailureOf(workload);
+    out.set_failure_host_silent(
+        engine.state().agents.IsSilent(workload.last_failure->agent_id));
+  }
 }
 
-void WriteProgress(const Engine& engine, const std::string& floating_ip,
-                   const Deployment& deployment, io::Instant now,
-                   ObjectWriter& out, const WarningsById& warnings) {
+answers::DeploymentProgress DescribeProgress(const Engine& engine,
+                                             const std::string& floating_ip,
+                                             const Deployment& deployment,
+                                             io::Instant now,
+                                             const WarningsById& warnings) {
   const DeploymentPlan& plan = *deployment.plan;
-  out.Put("id", plan.id).Put("version", plan.change->version);
-  out.Put("state", "running").PutIfSet("rollbackOf", plan.rollback_of);
-  if (plan.verify) out.Put("verify", true);
-  out.Put("currentStep", deployment.step + 1);
-  out.Put("totalSteps", plan.steps.size());
-  std::vector<std::pair<const Action*, const Workload*>> actions;
+  answers::DeploymentProgress out;
+  out.set_id(plan.id);
+  out.set_version(FormatTimestamp(plan.change->version));
+  out.set_state("running");
+  out.set_rollback_of(plan.rollback_of);
+  out.set_verify(plan.verify);
+  out.set_current_step(deployment.step + 1);
+  out.set_total_steps(plan.steps.size());
   // A service of an earlier step may hold the deployment by its closed ports.
   for (size_t i = 0; i <= deployment.step && i < plan.steps.size(); ++i) {
     for (const Action& action : plan.steps[i]) {
@@ -282,38 +291,42 @@ void WriteProgress(const Engine& engine, const std::string& floating_ip,
       if (workload != nullptr &&
           (i == deployment.step ||
            (action.type != Action::Type::kStart &&
-            !engine.services().FaultOf(*workload).empty())))
-        actions.emplace_back(&action, workload);
+            !engine.services().FaultOf(*workload).empty()))) {
+        answers::DeploymentAction& item = *out.add_actions();
+        item.set_action(std::string(action.Name()));
+        WriteSummary(engine, floating_ip, *workload, now, warnings,
+                     *item.mutable_app());
+      }
     }
   }
-  out.PutEach("actions", actions, [&](const auto& action, ObjectWriter& item) {
-    item.Put("action", action.first->Name());
-    WriteSummary(engine, floating_ip, *action.second, now, item, warnings);
-  });
+  return out;
 }
 
-void PutVerdict(const ServiceVerdict& verdict, ObjectWriter& out) {
-  ObjectWriter item = out.Object("verdict");
-  item.Put("state", CodeOf(verdict.state));
-  item.PutIfSet("cause", std::string(CodeOf(verdict.cause)));
-  if (verdict.port != 0) item.Put("port", verdict.port);
-  std::vector<std::string> waived;
+answers::Verdict DescribeVerdict(const ServiceVerdict& verdict) {
+  answers::Verdict out;
+  out.set_state(std::string(CodeOf(verdict.state)));
+  out.set_cause(std::string(CodeOf(verdict.cause)));
+  out.set_port(verdict.port);
   for (const ServiceCause each : verdict.waived)
-    waived.emplace_back(CodeOf(each));
-  item.PutIfSet("waived", waived);
+    out.add_waived(std::string(CodeOf(each)));
   if (verdict.time_left)
-    item.Put(
-        "secondsLeft",
+    out.set_seconds_left(
         std::chrono::ceil<std::chrono::seconds>(*verdict.time_left).count());
+  return out;
 }
 
-void WriteOutcome(const DeploymentOutcome& outcome, ObjectWriter& out) {
-  out.Put("id", outcome.id).Put("version", outcome.version);
-  out.Put("state", NameOf(outcome.result, kResultNames));
-  out.Put("finishedAt", outcome.finished_at);
-  out.PutIfSet("reason", outcome.reason).PutIfSet("codes", outcome.codes);
-  out.PutIfSet("rollbackId", outcome.rollback_id);
-  out.PutIfSet("taskId", outcome.task_id).PutIfSet("agentId", outcome.agent_id);
+answers::DeploymentProgress DescribeOutcome(const DeploymentOutcome& outcome) {
+  answers::DeploymentProgress out;
+  out.set_id(outcome.id);
+  out.set_version(FormatTimestamp(outcome.version));
+  out.set_state(std::string(NameOf(outcome.result, kResultNames)));
+  out.set_finished_at(FormatTimestamp(outcome.finished_at));
+  out.set_reason(outcome.reason);
+  *out.mutable_codes() = answers::Strings(outcome.codes);
+  out.set_rollback_id(outcome.rollback_id);
+  out.set_task_id(outcome.task_id);
+  out.set_agent_id(outcome.agent_id);
+  return out;
 }
 
 }  // namespace quorate::marathon

@@ -6,26 +6,33 @@
 
 #include <string>
 
-#include "core/definitions/json/object.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/http/views/warnings.h"
 #include "io/clock.h"
+
+namespace quorate::answers {
+class AppSummary;
+class DeploymentProgress;
+class Verdict;
+}  // namespace quorate::answers
 
 namespace quorate::marathon {
 
 // `floating_ip` is the address that the load balancers share, or empty.
 void WriteSummary(const Engine& engine, const std::string& floating_ip,
-                  const Workload& workload, io::Instant now, ObjectWriter& out,
-                  const WarningsById& warnings = {});
+                  const Workload& workload, io::Instant now,
+                  const WarningsById& warnings, answers::AppSummary& out);
 
-void WriteProgress(const Engine& engine, const std::string& floating_ip,
-                   const Deployment& deployment, io::Instant now,
-                   ObjectWriter& out, const WarningsById& warnings = {});
+answers::DeploymentProgress DescribeProgress(const Engine& engine,
+                                             const std::string& floating_ip,
+                                             const Deployment& deployment,
+                                             io::Instant now,
+                                             const WarningsById& warnings);
 
-void WriteOutcome(const DeploymentOutcome& outcome, ObjectWriter& out);
+answers::DeploymentProgress DescribeOutcome(const DeploymentOutcome& outcome);
 
 struct ServiceVerdict;
-void PutVerdict(const ServiceVerdict& verdict, ObjectWriter& out);
+answers::Verdict DescribeVerdict(const ServiceVerdict& verdict);
 
 }  // namespace quorate::marathon
 

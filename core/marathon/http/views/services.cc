@@ -18,11 +18,15 @@
 #include "core/definitions/spec/policy.h"
 #include "core/definitions/spec/replacement.h"
 #include "core/definitions/spec/service_policies.h"
+#include "core/definitions/spec/version.h"
 #include "core/marathon/engine/rules/handovers.h"
 #include "core/marathon/http/views/tasks.h"
 #include "core/marathon/state/ports.h"
 #include "core/marathon/state/replicas.h"
 #include "core/network/discovery/service.h"
+#include "core/protocol/answers/common.pb.h"
+#include "core/protocol/answers/ingress.pb.h"
+#include "core/protocol/answers/lists.h"
 
 namespace quorate::marathon {
 namespace {
@@ -32,12 +36,6 @@ struct ListedInstance {
   const Instance* instance = nullptr;
   absl::string_view state;
   bool restarting = false;  // See MayServeUnannounced.
-};
-
-struct Endpoint {
-  ListedInstance listed;
-  const std::string* ip = nullptr;
-  int port = 0;
 };
 
 bool IsInService(const Instance& instance) {
@@ -174,13 +172,13 @@ const HealthCheckSpec* HealthCheckOfPort(const RunSpec& spec,
   return nullptr;
 }
 
-void WritePortCheck(const HealthCheckSpec& check, ObjectWriter out) {
-  out.Put("protocol", NameOf(check.protocol, kHealthProtocolNames));
-  out.PutIfSet("path", check.path);
-  out.Put("gracePeriodSeconds", check.grace_period_seconds);
-  out.Put("intervalSeconds", check.interval_seconds);
-  out.Put("timeoutSeconds", check.timeout_seconds);
-  out.Put("maxConsecutiveFailures", check.max_consecutive_failures);
+void WritePortCheck(const HealthCheckSpec& check, answers::PortCheck& out) {
+  out.set_protocol(std::string(NameOf(check.protocol, kHealthProtocolNames)));
+  out.set_path(check.path);
+  out.set_grace_period_seconds(check.grace_period_seconds);
+  out.set_interval_seconds(check.interval_seconds);
+  out.set_timeout_seconds(check.timeout_seconds);
+  out.set_max_consecutive_failures(check.max_consecutive_failures);
 }
 
 // Null on the host's network, and without an IPv4 address.
@@ -192,50 +190,57 @@ const std::string* ContainerIpOf(const Instance& instance) {
   return nullptr;
 }
 
-// No value for a container that has neither a host port nor an IPv4 address.
-std::optional<Endpoint> EndpointOf(const ListedInstance& listed,
-                                   const BoundPort& port) {
+// Adds none for a container that has neither a host port nor an IPv4 address.
+void AddEndpoint(const ListedInstance& listed, const BoundPort& port,
+                 answers::ServicePort& out) {
   const Instance& instance = *listed.instance;
-  if (port.host) return Endpoint{listed, &instance.agent->ip, *port.host};
-  const std::string* ip = ContainerIpOf(instance);
-  if (ip == nullptr) return std::nullopt;
-  return Endpoint{listed, ip, port.container};
+  const std::string* ip =
+      port.host ? &instance.agent->ip : ContainerIpOf(instance);
+  if (ip == nullptr) return;
+  answers::Endpoint& endpoint = *out.add_endpoints();
+  endpoint.set_task_id(instance.tasks.front().id);
+  endpoint.set_ip(*ip);
+  endpoint.set_port(port.host.value_or(port.container));
+  endpoint.set_state(std::string(listed.state));
+  if (listed.restarting) endpoint.set_restarting(true);
 }
 
-void WriteEndpoint(const Endpoint& endpoint, ObjectWriter& out) {
-  out.Put("taskId", endpoint.listed.instance->tasks.front().id);
-  out.Put("ip", *endpoint.ip).Put("port", endpoint.port);
-  out.Put("state", endpoint.listed.state);
-  if (endpoint.listed.restarting) out.Put("restarting", true);
-}
-
-void WriteBoundPort(const BoundPort& port, ObjectWriter& out) {
-  out.PutIfSet("name", port.declared.name);
-  out.Put("protocols", port.declared.protocols);
-  out.PutIfSet("hostPort", port.host).Put("containerPort", port.container);
-}
-
-void WriteServiceInstance(const ListedInstance& listed, ObjectWriter& out) {
+void WriteServiceInstance(const ListedInstance& listed,
+                          answers::ServiceInstance& out) {
   const Instance* const instance = listed.instance;
-  out.Put("taskId", instance->tasks.front().id);
-  out.Put("state", listed.state).Put("agentIp", instance->agent->ip);
-  if (!instance->decommissioned && instance->suspicion == Suspicion::kNone &&
-      ListsAllRunning(*instance->spec))
-    out.Put("listed", true);
+  out.set_task_id(instance->tasks.front().id);
+  out.set_state(std::string(listed.state));
+  out.set_agent_ip(instance->agent->ip);
+  out.set_listed(!instance->decommissioned &&
+                 instance->suspicion == Suspicion::kNone &&
+                 ListsAllRunning(*instance->spec));
   if (const std::string* ip = ContainerIpOf(*instance)) {
-    out.Put("containerIp", *ip);
-    out.Put("bridged",
-            instance->spec->network_mode() == NetworkSpec::Mode::kBridge);
+    out.set_container_ip(*ip);
+    out.set_bridged(instance->spec->network_mode() ==
+                    NetworkSpec::Mode::kBridge);
   }
-  out.PutEach("ports", BoundPorts(*instance), WriteBoundPort);
+  for (const BoundPort& port : BoundPorts(*instance)) {
+    answers::BoundPort& item = *out.add_ports();
+    item.set_name(port.declared.name);
+    *item.mutable_protocols() = answers::Strings(port.declared.protocols);
+    if (port.host) item.set_host_port(*port.host);
+    item.set_container_port(port.container);
+  }
 }
 
 void PutServicePorts(const RunSpec& app, const Instances& instances,
-                     bool is_served, ObjectWriter& out) {
+                     bool is_served, answers::List<answers::ServicePort>& out) {
   const std::vector<DeclaredPort> declared = DeclaredPorts(app);
   std::vector<int> wanted = ServicePorts(app);
   wanted.resize(declared.size());
-  std::vector<std::vector<Endpoint>> endpoints(wanted.size());
+  for (size_t i = 0; i < wanted.size(); ++i) {
+    answers::ServicePort& item = *out.Add();
+    item.set_service_port(wanted[i]);
+    item.set_name(declared[i].name);
+    item.set_protocol(absl::StrJoin(declared[i].protocols, ","));
+    if (const auto* check = HealthCheckOfPort(app, declared[i], i))
+      WritePortCheck(*check, *item.mutable_health_check());
+  }
   for (ListedInstance& listed : ListInstances(app, instances)) {
     const Instance* const instance = listed.instance;
     listed.restarting =
@@ -246,21 +251,9 @@ void PutServicePorts(const RunSpec& app, const Instances& instances,
       const std::optional<size_t> port =
           app.pod() ? PortNamed(ports, declared[i].name)
                     : PortFor(own, wanted, i);
-      const auto endpoint =
-          port ? EndpointOf(listed, ports[*port]) : std::nullopt;
-      if (endpoint) endpoints[i].push_back(*endpoint);
+      if (port) AddEndpoint(listed, ports[*port], out[i]);
     }
   }
-  size_t index = 0;
-  out.PutEach(
-      "ports", declared, [&](const DeclaredPort& port, ObjectWriter& item) {
-        item.Put("servicePort", wanted[index]).PutIfSet("name", port.name);
-        item.Put("protocol", absl::StrJoin(port.protocols, ","));
-        if (const auto* check = HealthCheckOfPort(app, port, index)) {
-          WritePortCheck(*check, item.Object("healthCheck"));
-        }
-        item.PutEach("endpoints", endpoints[index++], WriteEndpoint);
-      });
 }
 
 // The instances whose definitions ask the same of a load balancer.
@@ -309,32 +302,34 @@ std::vector<RoutedVersion> RoutedVersions(const RunSpec& app,
 bool Serves(const Instance& instance) { return StateOf(instance) == "serving"; }
 
 void PutServiceInstances(const State& state, const RunSpec& app,
-                         ObjectWriter& out) {
-  out.PutEach("instances", ListInstances(app, RoutedInstancesOf(state, app.id)),
-              WriteServiceInstance);
+                         answers::Service& out) {
+  out.set_embeds_instances(true);
+  for (const ListedInstance& listed :
+       ListInstances(app, RoutedInstancesOf(state, app.id)))
+    WriteServiceInstance(listed, *out.add_instances());
 }
 
-void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
+void WriteService(const State& state, const RunSpec& app,
+                  answers::Service& out) {
   const Instances instances = RoutedInstancesOf(state, app.id);
   const bool is_served = std::ranges::any_of(
       instances,
       [](const Instance* each) { return IsInService(*each) && Serves(*each); });
-  out.Put("id", app.id).Put("labels", app.labels);
-  out.Put("claimsSince", std::chrono::floor<std::chrono::milliseconds>(
-                             app.claims_since.time_since_epoch())
-                             .count());
-  if (!app.contested_claims.empty()) {
-    ObjectWriter claims = out.Object("contestedClaims");
-    for (const auto& [claim, since] : app.contested_claims) {
-      claims.Put(claim,
-                 since.time_since_epoch() / std::chrono::milliseconds(1));
-    }
+  out.set_id(app.id);
+  answers::AddEntries(app.labels, *out.mutable_labels());
+  out.set_claims_since(std::chrono::floor<std::chrono::milliseconds>(
+                           app.claims_since.time_since_epoch())
+                           .count());
+  for (const auto& [claim, since] : app.contested_claims) {
+    answers::NumberEntry& entry = *out.add_contested_claims();
+    entry.set_key(claim);
+    entry.set_value(since.time_since_epoch() / std::chrono::milliseconds(1));
   }
-  PutServicePorts(app, instances, is_served, out);
-  if (PoliciesOf(app).gets_every_client) out.Put("getsEveryClient", true);
+  PutServicePorts(app, instances, is_served, *out.mutable_ports());
+  out.set_gets_every_client(PoliciesOf(app).gets_every_client);
   const Workload& workload = *state.FindWorkload(app.id);
   if (!workload.deployment_id.empty() && PoliciesOf(app).must_answer)
-    out.Put("deploying", app.version);
+    out.set_deploying(FormatTimestamp(app.version));
   // While another service is to get a route, each instance also stands for the
   // definition that has it.
   std::deque<Instance> doubles;
@@ -349,13 +344,13 @@ void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
   const std::vector<RoutedVersion> versions = RoutedVersions(app, routed);
   if (versions.size() < 2 || Mutated(NamedBug("marathon.newest_routes_only")))
     return;
-  out.PutEach("versions", versions,
-              [&](const RoutedVersion& version, ObjectWriter& item) {
-                item.Put("labels", version.service.labels);
-                if (IsInDoubt(version.instances)) item.Put("inDoubt", true);
-                PutServicePorts(*version.spec, version.instances, is_served,
-                                item);
-              });
+  for (const RoutedVersion& version : versions) {
+    answers::ServiceVersion& item = *out.add_versions();
+    answers::AddEntries(version.service.labels, *item.mutable_labels());
+    item.set_in_doubt(IsInDoubt(version.instances));
+    PutServicePorts(*version.spec, version.instances, is_served,
+                    *item.mutable_ports());
+  }
 }
 
 RunSpecPtr PublishedDefinition(const State& state, const Workload& workload) {

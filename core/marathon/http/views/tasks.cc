@@ -8,7 +8,12 @@
 #include "core/definitions/spec/id.h"
 #include "core/definitions/spec/names.h"
 #include "core/definitions/spec/residency.h"
+#include "core/definitions/spec/version.h"
 #include "core/marathon/state/ports.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/volumes.pb.h"
+#include "core/protocol/api/json.h"
 
 namespace quorate::marathon {
 namespace {
@@ -133,27 +138,41 @@ void PutIpAddresses(const Task& task, ObjectWriter& out) {
               });
 }
 
-void PutLocalVolumes(const RunSpec& spec, const std::string& instance_id,
-                     ObjectWriter& out, const VolumeIds* adopted) {
-  out.PutEach("localVolumes", PersistentVolumesOf(spec),
-              [&](const VolumeSpec* volume, ObjectWriter& item) {
-                const std::string id = VolumeId(instance_id, *volume, adopted);
-                item.Put("runSpecId", spec.id).Put("persistenceId", id);
-                item.Put("containerPath",
-                         spec.app() ? volume->container_path : volume->name);
-                item.Put("uuid", id.substr(id.rfind('#') + 1));
-              });
+answers::List<answers::LocalVolume> LocalVolumesOf(
+    const RunSpec& spec, const std::string& instance_id,
+    const VolumeIds* adopted) {
+  answers::List<answers::LocalVolume> volumes;
+  for (const VolumeSpec* volume : PersistentVolumesOf(spec)) {
+    const std::string id = VolumeId(instance_id, *volume, adopted);
+    answers::LocalVolume& item = *volumes.Add();
+    item.set_run_spec_id(spec.id);
+    item.set_persistence_id(id);
+    item.set_container_path(spec.app() ? volume->container_path : volume->name);
+    item.set_uuid(id.substr(id.rfind('#') + 1));
+  }
+  return volumes;
 }
 
-void PutLastTaskFailure(const Workload& workload, ObjectWriter& out) {
-  if (!workload.last_failure) return;
+void PutLocalVolumes(const RunSpec& spec, const std::string& instance_id,
+                     ObjectWriter& out, const VolumeIds* adopted) {
+  json::JsonWriter& writer = out.Key("localVolumes").StartArray();
+  for (const auto& volume : LocalVolumesOf(spec, instance_id, adopted))
+    api::WriteAnswer(volume, writer);
+  writer.EndArray();
+}
+
+answers::TaskFailure LastFailureOf(const Workload& workload) {
   const TaskFailure& failure = *workload.last_failure;
-  ObjectWriter object = out.Object("lastTaskFailure");
-  object.Put("appId", workload.id).Put("taskId", failure.task_id);
-  object.Put("host", failure.host).Put("slaveId", failure.agent_id);
-  object.Put("state", TaskStateName(failure.condition));
-  object.Put("message", failure.message);
-  object.Put("timestamp", failure.time).Put("version", failure.version);
+  answers::TaskFailure out;
+  out.set_app_id(workload.id);
+  out.set_task_id(failure.task_id);
+  out.set_host(failure.host);
+  out.set_agent_id(failure.agent_id);
+  out.set_state(std::string(TaskStateName(failure.condition)));
+  out.set_message(failure.message);
+  out.set_timestamp(FormatTimestamp(failure.time));
+  out.set_version(FormatTimestamp(failure.version));
+  return out;
 }
 
 void PutReadinessResults(const Instances& instances, ObjectWriter& out) {

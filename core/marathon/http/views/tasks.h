@@ -8,6 +8,12 @@
 
 #include "core/definitions/json/object.h"
 #include "core/marathon/state/state.h"
+#include "core/protocol/answers/lists.h"
+
+namespace quorate::answers {
+class LocalVolume;
+class TaskFailure;
+}  // namespace quorate::answers
 
 namespace quorate::marathon {
 
@@ -33,7 +39,12 @@ void WriteTask(const Instance* instance, ObjectWriter& out);
 void PutIpAddresses(const Task& task, ObjectWriter& out);
 void PutLocalVolumes(const RunSpec& spec, const std::string& instance_id,
                      ObjectWriter& out, const VolumeIds* adopted = nullptr);
-void PutLastTaskFailure(const Workload& workload, ObjectWriter& out);
+answers::List<answers::LocalVolume> LocalVolumesOf(
+    const RunSpec& spec, const std::string& instance_id,
+    const VolumeIds* adopted);
+
+// `workload` has a `last_failure`.
+answers::TaskFailure LastFailureOf(const Workload& workload);
 
 // Writes the member `readinessCheckResults`.
 void PutReadinessResults(const Instances& instances, ObjectWriter& out);

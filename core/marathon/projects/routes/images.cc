@@ -15,6 +15,8 @@
 #include "core/marathon/projects/parts.h"
 #include "core/marathon/projects/path_lookups.h"
 #include "core/marathon/projects/routes/projects.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/projects.pb.h"
 #include "core/security/rights/bounds.h"
 
 namespace quorate::marathon::handlers {
@@ -52,25 +54,24 @@ std::vector<RunSpec> ReadImageUsers(const Call& call, Problems& problems) {
 }
 
 void WriteImageFacts(const std::string& name, const volumes::ImageFacts& facts,
-                     ObjectWriter& out) {
+                     answers::Lookup& out) {
   using volumes::ImageFacts;
-  const auto list = [](const auto& items) {
-    return std::vector<std::string>(items.begin(), items.end());
-  };
-  out.Put("name", name).PutIfSet("message", facts.message());
-  out.PutIfSet("summary", facts.summary());
-  out.PutIfSet("hostPlatform", facts.host_platform());
-  out.Put("state",
-          absl::AsciiStrToLower(ImageFacts::State_Name(facts.state())));
+
+  out.set_name(name);
+  out.set_message(facts.message());
+  out.set_summary(facts.summary());
+  out.set_host_platform(facts.host_platform());
+  out.set_state(absl::AsciiStrToLower(ImageFacts::State_Name(facts.state())));
   if (facts.state() != ImageFacts::FOUND &&
       facts.state() != ImageFacts::FOREIGN)
     return;
-  out.Put("label", EncodeResolvedImage({.name = name,
-                                        .digest = facts.digest(),
-                                        .platforms = list(facts.platforms()),
-                                        .variables = list(facts.variables()),
-                                        .ports = list(facts.ports()),
-                                        .volumes = list(facts.volumes())}));
+  out.set_label(
+      EncodeResolvedImage({.name = name,
+                           .digest = facts.digest(),
+                           .platforms = answers::ToVector(facts.platforms()),
+                           .variables = answers::ToVector(facts.variables()),
+                           .ports = answers::ToVector(facts.ports()),
+                           .volumes = answers::ToVector(facts.volumes())}));
 }
 
 }  // namespace
@@ -80,12 +81,12 @@ http::Response LookUpImages(const Call& call) {
   const std::vector<RunSpec> specs = ReadImageUsers(call, problems);
   if (!problems.empty()) return ErrorResponse(problems.ToStatus());
   const std::string key = LookupKey(call.id, call.query);
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.PutEach("results", specs, [&](const RunSpec& spec, ObjectWriter& item) {
-      WriteImageFacts(spec.app()->container->image->name,
-                      call.projects.image_lookups.Poll(key, spec), item);
-    });
-  });
+  answers::LookupList out;
+  for (const RunSpec& spec : specs)
+    WriteImageFacts(spec.app()->container->image->name,
+                    call.projects.image_lookups.Poll(key, spec),
+                    *out.add_results());
+  return AnswerResponse(out);
 }
 
 http::Response LookUpHostPaths(const Call& call) {
@@ -101,22 +102,25 @@ http::Response LookUpHostPaths(const Call& call) {
       return ErrorResponse(allowed);
   }
   const std::string key = LookupKey(call.id, call.query);
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.PutEach("results", specs, [&](const RunSpec& spec, ObjectWriter& item) {
-      const auto holders = call.projects.path_lookups.Poll(key, spec);
-      item.Put("name", spec.id);
-      if (!holders) {
-        item.Put("state", "pending");
-      } else if (holders->ok()) {
-        item.Put("state", "found").Put("agentIds", **holders);
-        item.PutIfSet("missing",
-                      call.projects.path_lookups.MissingEverywhere(key, spec));
-      } else {
-        item.Put("state", "refused")
-            .Put("message", holders->status().message());
-      }
-    });
-  });
+  answers::LookupList out;
+  for (const RunSpec& spec : specs) {
+    const auto holders = call.projects.path_lookups.Poll(key, spec);
+    answers::Lookup& item = *out.add_results();
+    item.set_name(spec.id);
+    if (!holders) {
+      item.set_state("pending");
+    } else if (holders->ok()) {
+      item.set_state("found");
+      item.set_lists_agents(true);
+      *item.mutable_agent_ids() = answers::Strings(**holders);
+      *item.mutable_missing() = answers::Strings(
+          call.projects.path_lookups.MissingEverywhere(key, spec));
+    } else {
+      item.set_state("refused");
+      item.set_message(std::string(holders->status().message()));
+    }
+  }
+  return AnswerResponse(out);
 }
 
 }  // namespace quorate::marathon::handlers

@@ -13,12 +13,15 @@
 #include "absl/strings/str_cat.h"
 #include "core/definitions/spec/encoding.h"
 #include "core/definitions/spec/id.h"
+#include "core/definitions/spec/version.h"
 #include "core/marathon/engine/instances/summary.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/http/views/progress.h"
 #include "core/marathon/ingress/parts.h"
 #include "core/marathon/projects/parts.h"
 #include "core/marathon/projects/projects.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/wire/followers.h"
 
 namespace quorate::marathon::handlers {
@@ -75,26 +78,25 @@ std::vector<SummedGroup> SumGroups(const Call& call) {
 }
 
 // Writes what the drawing of a project needs.
-void WriteServiceLinks(const RunSpec& spec, ObjectWriter& out) {
-  Service service = DecodeService(spec);
+void WriteServiceLinks(const RunSpec& spec, answers::ServiceSummary& out) {
+  const Service service = DecodeService(spec);
+  out.set_is_app(true);
   if (service.task.container && service.task.container->image)
-    out.Put("image", service.task.container->image->name);
-  out.Put("dependencies", service.dependencies);
-  std::erase_if(service.routes, [&](const ServiceRoute& route) {
-    return route.disabled || (service.balancer_group.empty() && !route.hosts);
-  });
-  out.PutEach("routes", service.routes,
-              [](const ServiceRoute& route, ObjectWriter& item) {
-                item.PutIfSet("hosts", route.hosts.value_or(""));
-                item.PutIfSet("paths", route.paths.value_or(""));
-                item.Put("https", route.acme || route.redirect_to_https);
-                if (!route.only_by_host)
-                  item.Put("port", route.port.service_port);
-              });
+    out.set_image(service.task.container->image->name);
+  *out.mutable_dependencies() = answers::Strings(service.dependencies);
+  for (const ServiceRoute& route : service.routes) {
+    if (route.disabled || (service.balancer_group.empty() && !route.hosts))
+      continue;
+    answers::PublishedRoute& item = *out.add_routes();
+    item.set_hosts(route.hosts.value_or(""));
+    item.set_paths(route.paths.value_or(""));
+    item.set_https(route.acme || route.redirect_to_https);
+    if (!route.only_by_host) item.set_port(route.port.service_port);
+  }
 }
 
 void WriteSummedGroup(const Call& call, const SummedGroup& group,
-                      ObjectWriter& out) {
+                      answers::ProjectSummary& out) {
   int wanted = 0, available = 0;
   ServiceSummary::Status status = ServiceSummary::kStopped;
   bool compose = false;
@@ -107,17 +109,19 @@ void WriteSummedGroup(const Call& call, const SummedGroup& group,
     changed = std::max(changed, each.spec->version);
   }
   const bool is_app = group.services.front().spec->id == group.id;
-  out.Put("id", group.id);
-  out.Put("kind", compose ? "project" : is_app ? "app" : "group");
-  out.Put("status", NameOf(status));
-  out.Put("instances", wanted).Put("available", available);
-  out.Put("changed", changed).Put("serviceCount", group.services.size());
+  out.set_id(group.id);
+  out.set_kind(compose ? "project" : is_app ? "app" : "group");
+  out.set_status(std::string(NameOf(status)));
+  out.set_instances(wanted);
+  out.set_available(available);
+  out.set_changed(FormatTimestamp(changed));
+  out.set_service_count(group.services.size());
   const Project& project = call.projects.history.Get(group.id);
-  if (project.current != 0) out.Put("version", project.current);
+  out.set_version(project.current);
   if (const ProjectVersion* version = project.Find(project.current);
       version != nullptr && !version->source.differs && call.Reads(group.id)) {
-    out.PutIfSet("commit", version->source.commit);
-    out.PutIfSet("subject", version->source.subject);
+    out.set_commit(version->source.commit);
+    out.set_subject(version->source.subject);
   }
 
   std::vector<SummedService> shown = group.services;
@@ -127,13 +131,14 @@ void WriteSummedGroup(const Call& call, const SummedGroup& group,
     std::ranges::stable_partition(shown, &SummedService::is_degraded);
     shown.resize(most);
   }
-  out.PutEach(
-      "services", shown, [&](const SummedService& each, ObjectWriter& item) {
-        WriteSummary(call.engine, call.ingress.floating.ip(), *each.workload,
-                     call.clock.Now(), item, WarningsOf(call, {each.spec->id}));
-        item.Put("available", each.summary.available);
-        if (each.spec->app()) WriteServiceLinks(*each.spec, item);
-      });
+  for (const SummedService& each : shown) {
+    answers::ServiceSummary& item = *out.add_services();
+    WriteSummary(call.engine, call.ingress.floating.ip(), *each.workload,
+                 call.clock.Now(), WarningsOf(call, {each.spec->id}),
+                 *item.mutable_app());
+    item.set_available(each.summary.available);
+    if (each.spec->app()) WriteServiceLinks(*each.spec, item);
+  }
 }
 
 }  // namespace
@@ -152,13 +157,11 @@ http::Response ListProjectSummaries(const Call& call) {
   offset = std::min(offset, groups.size());
   const auto page = std::span(groups).subspan(
       offset, std::min(limit, groups.size() - offset));
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.Put("total", groups.size());
-    out.PutEach("rows", page,
-                [&](const SummedGroup& group, ObjectWriter& item) {
-                  WriteSummedGroup(call, group, item);
-                });
-  });
+  answers::ProjectSummaryList out;
+  out.set_total(groups.size());
+  for (const SummedGroup& group : page)
+    WriteSummedGroup(call, group, *out.add_rows());
+  return AnswerResponse(out);
 }
 
 }  // namespace quorate::marathon::handlers

@@ -18,6 +18,7 @@
 #include "core/definitions/spec/modes.h"
 #include "core/definitions/spec/resolved_image.h"
 #include "core/definitions/spec/service_policies.h"
+#include "core/definitions/spec/version.h"
 #include "core/marathon/engine/instances/summary.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/responses.h"
@@ -30,6 +31,9 @@
 #include "core/marathon/projects/routes/project_summaries.h"
 #include "core/marathon/projects/routes/sources.h"
 #include "core/marathon/projects/routes/translations.h"
+#include "core/protocol/answers/common.pb.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/client/causes.h"
 #include "core/protocol/problems/remedies.h"
 #include "core/protocol/wire/names.h"
@@ -212,136 +216,120 @@ bool Embeds(const Call& call, const char* part) {
   return std::ranges::count(call.query.All("embed"), part) > 0;
 }
 
-void WriteOrigins(const ServiceOrigins& origins, ObjectWriter& out) {
-  ObjectWriter all = out.Object("origins");
+// `out` is a project or one of its versions.
+void WriteOrigins(const ServiceOrigins& origins, auto& out) {
+  out.set_embeds_origins(true);
   for (const auto& [id, origin] : origins) {
-    all.Object(id)
-        .PutIfSet("translation", origin.translation)
-        .PutIfSet("built", origin.built)
-        .PutIfSet("sources", origin.sources)
-        .Put("features", origin.features);
+    answers::OriginEntry& entry = *out.add_origins();
+    entry.set_key(id);
+    answers::Origin& item = *entry.mutable_value();
+    item.set_translation(origin.translation);
+    if (origin.built) item.set_built(*origin.built);
+    item.set_sources(origin.sources);
+    *item.mutable_features() = answers::Strings(origin.features);
   }
 }
 
 void WriteVersionContents(const Call& call, const ProjectVersion& version,
-                          ObjectWriter& out) {
-  out.PutIfSet("user", version.user).PutIfSet("commit", version.source.commit);
-  out.PutIfSet("subject", version.source.subject);
-  out.PutEach("files", version.source.files,
-              [&](const auto& file, ObjectWriter& item) {
-                item.Put("path", file.first);
-                if (Embeds(call, "files")) item.Put("content", file.second);
-              });
-  if (version.source.differs) out.Put("differsFromFiles", true);
+                          answers::ProjectVersion& out) {
+  out.set_user(version.user);
+  out.set_commit(version.source.commit);
+  out.set_subject(version.source.subject);
+  for (const auto& [path, content] : version.source.files) {
+    answers::ProjectFile& file = *out.add_files();
+    file.set_path(path);
+    if (Embeds(call, "files")) file.set_content(content);
+  }
+  out.set_differs_from_files(version.source.differs);
   Labels images;
-  std::vector<std::string> jobs;
   for (const auto& [id, spec] : version.services) {
     const auto& container = spec->app()->container;
     if (container && container->image)
       images[id] = ImageToLaunch(*spec, *container->image);
-    if (IsScheduled(*spec)) jobs.push_back(id);
+    if (IsScheduled(*spec)) out.add_jobs(id);
   }
-  out.Put("images", images).Put("jobs", jobs);
+  answers::AddEntries(images, *out.mutable_images());
   if (Embeds(call, "origins")) WriteOrigins(version.origins, out);
 }
 
 // `spec` is a service that is scheduled, or that was in the verified version.
 void WriteProjectJob(const ProjectJobs& jobs, const RunSpec& spec,
-                     ObjectWriter& out) {
+                     answers::ProjectJob& out) {
   const auto found = jobs.all().find(spec.id);
   const ProjectJobs::Job* job =
       found == jobs.all().end() ? nullptr : &found->second;
   const JobSchedule schedule = JobScheduleOf(job ? *job->spec : spec);
-  out.Put("service", spec.id).Put("name", wire::JobOfService(spec.id));
-  out.Put("cron", schedule.cron).Put("timeZone", schedule.time_zone);
-  out.Put("stopped", job == nullptr || job->stopped);
-  if (job != nullptr) out.Put("version", job->version);
+  out.set_service(spec.id);
+  out.set_name(wire::JobOfService(spec.id));
+  out.set_cron(schedule.cron);
+  out.set_time_zone(schedule.time_zone);
+  out.set_stopped(job == nullptr || job->stopped);
+  if (job != nullptr) out.set_version(job->version);
   const ServiceVerdict verdict = jobs.VerdictOn(spec);
-  out.PutIfSet("obstacle", verdict.text);
-  PutVerdict(verdict, out);
-}
-
-void WriteProjectJobs(const ProjectJobs& jobs, Catalog::Specs services,
-                      ObjectWriter& out) {
-  std::erase_if(services, [&](const auto& each) {
-    return !IsScheduled(*each.second) && !jobs.all().contains(each.first);
-  });
-  out.PutEach("jobs", services, [&](const auto& each, ObjectWriter& item) {
-    WriteProjectJob(jobs, *each.second, item);
-  });
+  out.set_obstacle(verdict.text);
+  *out.mutable_verdict() = DescribeVerdict(verdict);
 }
 
 void WriteProjectVersion(const Call& call, const Project& project,
-                         int64_t number, ObjectWriter& out) {
+                         int64_t number, answers::ProjectVersion& out) {
   const ProjectVersion& version = project.versions.at(number);
-  out.Put("version", number).Put("time", version.time);
-  out.Put("interrupted", version.interrupted);
+  out.set_version(number);
+  out.set_time(FormatTimestamp(version.time));
+  out.set_interrupted(version.interrupted);
   if (const ProjectVersion* previous = project.Find(version.previous)) {
-    out.Put("previous", version.previous);
-    out.Put("changed", DifferingServices(version.services, previous->services));
+    out.set_previous(version.previous);
+    *out.mutable_changed() = answers::Strings(
+        DifferingServices(version.services, previous->services));
   }
-  {
-    ObjectWriter revisions = out.Object("revisions");
-    for (const auto& [id, revision] : version.revisions)
-      revisions.Put(id, revision);
+  for (const auto& [id, revision] : version.revisions) {
+    answers::TextEntry& entry = *out.add_revisions();
+    entry.set_key(id);
+    entry.set_value(FormatTimestamp(revision));
   }
   std::set<std::string> secrets;
   for (const auto& [id, spec] : version.services) {
     for (const auto& [name, source] : spec->secrets) secrets.insert(source);
   }
-  out.Put("secrets", std::vector(secrets.begin(), secrets.end()));
+  *out.mutable_secrets() = answers::Strings(secrets);
   WriteVersionContents(call, version, out);
   if (!Embeds(call, "definitions")) return;
-  out.PutEach("definitions", version.services,
-              [](const auto& each, ObjectWriter& item) {
-                WriteVersionedSpec(*each.second, item);
-              });
+  out.set_embeds_definitions(true);
+  for (const auto& each : version.services)
+    out.add_definitions(ObjectText(
+        [&](ObjectWriter& app) { WriteVersionedSpec(*each.second, app); }));
 }
 
-// See Workload::restarts_as_written.
-std::vector<std::string> ServicesThatRestartAsWritten(
-    const State& state, const Catalog::Specs& services) {
-  std::vector<std::string> ids;
-  for (const auto& [id, spec] : services) {
-    if (state.FindWorkload(id)->restarts_as_written) ids.push_back(id);
-  }
-  return ids;
-}
-
-void WriteProject(const Call& call, const std::string& id, ObjectWriter& out) {
+void WriteProject(const Call& call, const std::string& id,
+                  answers::Project& out) {
   const Project& project = call.projects.history.Get(id);
   const Catalog::Specs services = ServicesOf(call.catalog(), id);
   const std::set<std::string> running = DeploymentsOf(call.state(), id);
-  std::vector<std::string> ids;
+  const ProjectJobs& jobs = call.projects.jobs;
   int wanted = 0, available = 0;
   // The services that a deployment removes are no longer listed.
   ServiceSummary::Status status =
       running.empty() ? ServiceSummary::kStopped : ServiceSummary::kDeploying;
   for (const auto& [service, spec] : services) {
-    const ServiceSummary summary =
-        call.engine.SummaryOf(*call.state().FindWorkload(service));
-    ids.push_back(service);
+    const Workload& workload = *call.state().FindWorkload(service);
+    const ServiceSummary summary = call.engine.SummaryOf(workload);
+    out.add_services(service);
+    if (workload.restarts_as_written) out.add_restart_as_written(service);
+    if (IsScheduled(*spec) || jobs.all().contains(service))
+      WriteProjectJob(jobs, *spec, *out.add_jobs());
     wanted += summary.wanted;
     available += summary.available;
     status = std::max(status, summary.status);
   }
-  out.Put("id", id).Put("status", NameOf(status));
-  out.Put("services", ids).Put("instances", wanted).Put("available", available);
-  out.Put("deployments", std::vector(running.begin(), running.end()));
-  WriteProjectJobs(call.projects.jobs, services, out);
+  out.set_id(id);
+  out.set_status(std::string(NameOf(status)));
+  out.set_instances(wanted);
+  out.set_available(available);
+  *out.mutable_deployments() = answers::Strings(running);
   if (Embeds(call, "origins")) WriteOrigins(project.OriginsOf(services), out);
-  out.PutIfSet("restartAsWritten",
-               ServicesThatRestartAsWritten(call.state(), services));
-  if (project.current != 0) out.Put("version", project.current);
-  if (!project.stopped.empty()) {
-    ObjectWriter stopped = out.Object("stopped");
-    for (const auto& [service, count] : project.stopped)
-      stopped.Put(service, count);
-  }
-  out.PutEach("versions", std::views::reverse(project.versions),
-              [&](const auto& each, ObjectWriter& item) {
-                WriteProjectVersion(call, project, each.first, item);
-              });
+  out.set_version(project.current);
+  answers::AddEntries(project.stopped, *out.mutable_stopped());
+  for (const auto& [number, version] : std::views::reverse(project.versions))
+    WriteProjectVersion(call, project, number, *out.add_versions());
 }
 
 }  // namespace
@@ -353,14 +341,13 @@ http::Response ListProjects(const Call& call) {
     const std::string id = ProjectOf(spec);
     if (!id.empty() && call.Reads(id)) ids.insert(id);
   }
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.PutIfSet("sharedPaths", call.engine.options().shared_paths);
-    out.Put("features", std::vector<std::string>{"files", "schedules"});
-    out.PutEach("projects", ids,
-                [&](const std::string& id, ObjectWriter& item) {
-                  WriteProject(call, id, item);
-                });
-  });
+  answers::ProjectList out;
+  *out.mutable_shared_paths() =
+      answers::Strings(call.engine.options().shared_paths);
+  out.add_features("files");
+  out.add_features("schedules");
+  for (const std::string& id : ids) WriteProject(call, id, *out.add_projects());
+  return AnswerResponse(out);
 }
 
 http::Response PutProject(const Call& call) {
@@ -398,7 +385,7 @@ http::Response PutProject(const Call& call) {
     if (!*is_commit) call.projects.commits.Overrule(call.id);
     call.projects.history.ReplaceFiles(call.id, request.source,
                                        OriginsAfter(request, admitted->change));
-    return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });
+    return IdResponse(call.id);
   }
   return Deploy(
       call, edit,
@@ -468,7 +455,7 @@ http::Response RenewLease(const Call& call) {
   if (!call.projects.leases.Renew(call.id))
     return MessageResponse(
         404, absl::StrCat("There is no one-off app '", call.id, "'"));
-  return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });
+  return IdResponse(call.id);
 }
 
 }  // namespace quorate::marathon::handlers

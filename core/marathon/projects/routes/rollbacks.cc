@@ -23,6 +23,8 @@
 #include "core/marathon/projects/projects.h"
 #include "core/marathon/projects/rollback_choice.h"
 #include "core/marathon/projects/routes/projects.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/client/causes.h"
 #include "io/status_macros.h"
 
@@ -205,9 +207,10 @@ http::Response CancelBuild(const Call& call, const std::string& id) {
   const std::string deployment = commit != nullptr ? commit->deployment() : "";
   if (deployment.empty() && !call.query.Flag("dryRun"))
     call.projects.commits.OverruleAllPushes(project);
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.Put("operation", id).PutIfSet("deployment", deployment);
-  });
+  answers::RollbackChoice out;
+  out.set_operation(id);
+  out.set_deployment(deployment);
+  return AnswerResponse(out);
 }
 
 }  // namespace
@@ -243,23 +246,21 @@ bool CanRestoreEarlierVersion(const Call& reader, const std::string& id) {
 
 http::Response GetRollback(const Call& call) {
   const absl::StatusOr<RollbackChoice> choice = ChooseRollback(call);
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.PutIfSet("obstacle", choice.status().message());
-    out.PutIfSet("codes", client::CausesOf(choice.status()));
-    if (!choice.ok()) return;
-    out.PutIfSet("deployment", choice->deployment);
-    out.PutIfSet("version", choice->version);
-    const RollbackChooser chooser = ChooserOf(call);
-    if (chooser.CommitUnderWay().empty()) return;
-    out.Put("operation", chooser.CommitUnderWay());
-    out.PutIfSet("commit",
-                 call.projects.commits.NewestCommit(chooser.project_id()));
-    // The command cancels the commit, and then asks again.
-    if (!choice->operation.empty())
-      out.Put(
-          "obstacle",
-          "a commit is being built; cancel its operation, or name a VERSION");
-  });
+  answers::RollbackChoice out;
+  out.set_obstacle(std::string(choice.status().message()));
+  *out.mutable_codes() = answers::Strings(client::CausesOf(choice.status()));
+  if (!choice.ok()) return AnswerResponse(out);
+  out.set_deployment(choice->deployment);
+  out.set_version(choice->version);
+  const RollbackChooser chooser = ChooserOf(call);
+  if (chooser.CommitUnderWay().empty()) return AnswerResponse(out);
+  out.set_operation(chooser.CommitUnderWay());
+  out.set_commit(call.projects.commits.NewestCommit(chooser.project_id()));
+  // The command cancels the commit, and then asks again.
+  if (!choice->operation.empty())
+    out.set_obstacle(
+        "a commit is being built; cancel its operation, or name a VERSION");
+  return AnswerResponse(out);
 }
 
 http::Response PostRollback(const Call& call) {

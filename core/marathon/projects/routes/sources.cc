@@ -12,6 +12,7 @@
 #include "core/definitions/json/field.h"
 #include "core/definitions/requests/spec_edits.h"
 #include "core/definitions/spec/id.h"
+#include "core/definitions/spec/version.h"
 #include "core/framework/host/framework_host.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/projects/commits.h"
@@ -19,6 +20,8 @@
 #include "core/marathon/projects/projects.h"
 #include "core/marathon/projects/routes/follower_app.h"
 #include "core/marathon/projects/routes/hooks.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/problems/remedies.h"
 #include "core/protocol/wire/built_images.h"
 #include "core/protocol/wire/followers.h"
@@ -153,7 +156,7 @@ std::string StatusOfSource(const Call& call, const std::string& id,
 // The `state` of a held commit is "deployed", and that of one that cannot run
 // is "failed". The `status` tells them apart.
 void WriteProgress(const Call& call, const std::string& id,
-                   const SourceRecord& record, ObjectWriter& out) {
+                   const SourceRecord& record, answers::Source& out) {
   const Commits& commits = call.projects.commits;
   const records::Operation* running = commits.Running(id);
   const bool is_submitted = running != nullptr && running->has_deployment();
@@ -166,62 +169,68 @@ void WriteProgress(const Call& call, const std::string& id,
   const std::string status =
       held.empty() ? StatusOfSource(call, id, record) : "held";
   const bool is_stuck = is_submitted && held.empty() && !commits.IsBusy(id);
-  out.Put("state", is_stuck ? std::string("failed") : state);
-  out.Put("status", status.empty() ? state : status);
-  out.PutIfSet("heldServices", held);
-  if (running != nullptr) out.Put("operation", IdOf(*running));
-  if (is_submitted) out.Put("deploymentId", running->deployment());
-  out.Put("busy", commits.IsBusy(id) || record.progress().is_paused() ||
-                      Commits::WaitsAfterRestore(record));
-  if (record.is_restored()) out.Put("restored", true);
+  out.set_state(is_stuck ? std::string("failed") : state);
+  out.set_status(status.empty() ? state : status);
+  *out.mutable_held_services() = answers::Strings(held);
+  if (running != nullptr) out.set_operation(IdOf(*running));
+  if (is_submitted) out.set_deployment_id(running->deployment());
+  out.set_busy(commits.IsBusy(id) || record.progress().is_paused() ||
+               Commits::WaitsAfterRestore(record));
+  out.set_restored(record.is_restored());
   if (running != nullptr && record.progress().failed_builds() > 0)
-    out.Put("attempt", record.progress().failed_builds() + 1);
-  out.Put("retries", Commits::WillRetry(record));
-  out.Put("paused", record.progress().is_paused());
-  out.Put("overruling", commits.IsOverruling(record));
-  out.PutIfSet("waitingCommit", record.progress().waiting_commit());
-  out.Put("replaceVolumes", record.progress().replaces_volumes());
-  out.PutIfSet("commit", record.commit()).Put("log", record.log());
-  out.Put("skippedLines", record.progress().skipped_lines());
-  out.PutIfSet("error", record.progress().error());
+    out.set_attempt(record.progress().failed_builds() + 1);
+  out.set_retries(Commits::WillRetry(record));
+  out.set_paused(record.progress().is_paused());
+  out.set_overruling(commits.IsOverruling(record));
+  out.set_waiting_commit(record.progress().waiting_commit());
+  out.set_replace_volumes(record.progress().replaces_volumes());
+  out.set_commit(record.commit());
+  out.set_log(record.log());
+  out.set_skipped_lines(record.progress().skipped_lines());
+  out.set_error(record.progress().error());
   const Project& project = call.projects.history.Get(id);
   const ProjectVersion* version = project.Find(project.current);
   if (version != nullptr && !version->interrupted && !version->source.differs)
-    out.PutIfSet("runningCommit", version->source.commit);
+    out.set_running_commit(version->source.commit);
 }
 
 void WriteSource(const Call& call, const std::string& id,
-                 const Sources::Source& source, ObjectWriter& out) {
+                 const Sources::Source& source, answers::Source& out) {
   const SourceRecord& record = source.record;
   const EngineOptions& options = call.engine.options();
-  WriteProgress(call, id, record, out.Put("id", id));
-  out.PutIfSet("repository", record.repository());
-  out.PutIfSet("branch", record.branch()).PutIfSet("path", record.path());
-  out.PutIfSet("credentials", record.credentials());
-  out.Put("intervalSeconds", record.interval_seconds());
-  out.Put("hold", record.hold()).Put("builds", FollowerBuilds(call, id));
-  out.Put("cpus", options.build_cpus).Put("mem", options.build_mem);
-  out.Put("principal", call.caller.FollowerOf(id));
-  out.Put("request", record.request()).Put("hookCalls", source.hook_calls);
-  out.PutIfSet("fetchError", record.fetch_error());
-  out.PutIfSet("knownHosts", record.known_hosts());
-  out.PutIfSet("submodules", record.submodules());
-  out.Put("needsSubmodules", true);  // For the followers of release 3.5.
+  out.set_id(id);
+  WriteProgress(call, id, record, out);
+  out.set_repository(record.repository());
+  out.set_branch(record.branch());
+  out.set_path(record.path());
+  out.set_credentials(record.credentials());
+  out.set_interval_seconds(record.interval_seconds());
+  out.set_hold(record.hold());
+  out.set_builds(FollowerBuilds(call, id));
+  out.set_cpus(options.build_cpus);
+  out.set_mem(options.build_mem);
+  out.set_principal(call.caller.FollowerOf(id));
+  out.set_request(record.request());
+  out.set_hook_calls(source.hook_calls);
+  out.set_fetch_error(record.fetch_error());
+  out.set_known_hosts(record.known_hosts());
+  out.set_submodules(record.submodules());
+  out.set_needs_submodules(true);  // For the followers of release 3.5.
   if (const RunSpecPtr app =
           call.catalog().FindSpec(id + wire::kFollowerSuffix)) {
-    out.Put("followerVersion", app->config);
-    out.PutIfSet(
-        "waitReason",
+    out.set_follower_version(FormatTimestamp(app->config));
+    out.set_wait_reason(
         app->instances == 0
             ? "it is stopped; 'mesos follow --now PROJECT' starts it"
             : call.engine.WaitReason(*call.state().FindWorkload(app->id)));
   }
   if (!call.caller.May(rights::Right::kDeploy, id)) return;
-  out.PutIfSet("variables", record.variables()).PutIfSet("file", record.file());
+  out.set_variables(record.variables());
+  out.set_file(record.file());
   if (!record.has_repository()) return;
-  out.PutIfSet("hookUrl", PublicHookUrl(call, id, record.hook_secret()));
-  out.Put("hook", absl::StrCat(wire::kHooksPath, id.substr(1), "/",
-                               record.hook_secret()));
+  out.set_hook_url(PublicHookUrl(call, id, record.hook_secret()));
+  out.set_hook(
+      absl::StrCat(wire::kHooksPath, id.substr(1), "/", record.hook_secret()));
 }
 
 http::Response NoSource(const Call& call) {
@@ -366,22 +375,19 @@ absl::StatusOr<bool> IsFromFollower(const Call& call,
 namespace handlers {
 
 http::Response ListSources(const Call& call) {
-  std::vector<std::string> ids;
+  answers::SourceList out;
   for (const auto& [id, source] : call.projects.sources.all()) {
-    if (call.Reads(id)) ids.push_back(id);
+    if (call.Reads(id)) WriteSource(call, id, source, *out.add_sources());
   }
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.PutEach("sources", ids, [&](const std::string& id, ObjectWriter& item) {
-      WriteSource(call, id, *call.projects.sources.Find(id), item);
-    });
-  });
+  return AnswerResponse(out);
 }
 
 http::Response GetSource(const Call& call) {
   const Sources::Source* source = call.projects.sources.Find(call.id);
   if (source == nullptr) return NoSource(call);
-  return ObjectResponse(
-      [&](ObjectWriter& out) { WriteSource(call, call.id, *source, out); });
+  answers::Source out;
+  WriteSource(call, call.id, *source, out);
+  return AnswerResponse(out);
 }
 
 http::Response PutSource(const Call& call) {
@@ -398,8 +404,7 @@ http::Response PutSource(const Call& call) {
   if (!source.ok()) return ErrorResponse(source.status());
   const absl::Status allowed = CheckFollowerAllowed(call, *source);
   if (!allowed.ok()) return ErrorResponse(allowed);
-  if (call.query.Flag("dryRun"))
-    return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });
+  if (call.query.Flag("dryRun")) return IdResponse(call.id);
   http::Response started = PutFollower(call, *source);
   if (started.status / 100 != 2) return started;
   const Sources::Source* earlier = call.projects.sources.Find(call.id);
@@ -456,7 +461,7 @@ http::Response DeleteSource(const Call& call) {
   if (call.projects.sources.Find(call.id) == nullptr) return NoSource(call);
   const absl::Status removed = call.projects.sources.Remove(call.id);
   if (!removed.ok()) return ErrorResponse(removed);
-  return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });
+  return IdResponse(call.id);
 }
 
 }  // namespace handlers

@@ -12,6 +12,7 @@
 #include "core/marathon/http/responses.h"
 #include "core/marathon/volumes/file_store.h"
 #include "core/marathon/volumes/parts.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/volumes/archive.h"
 #include "core/security/rights/rules.h"
 #include "io/status_macros.h"
@@ -124,7 +125,9 @@ http::Response handlers::PostFiles(const Call& call) {
     if (!room.ok()) return ErrorResponse(room);
   }
   files.Put(name, std::move(text));
-  return ObjectResponse([&](ObjectWriter& out) { out.Put("digest", digest); });
+  answers::Upload out;
+  out.set_digest(digest);
+  return AnswerResponse(out);
 }
 
 http::Response handlers::GetFiles(const Call& call) {

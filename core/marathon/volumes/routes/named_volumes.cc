@@ -9,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/definitions/spec/named_mounts.h"
+#include "core/definitions/spec/version.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
@@ -18,6 +19,7 @@
 #include "core/marathon/volumes/routes/routes.h"
 #include "core/marathon/volumes/routes/way_back.h"
 #include "core/marathon/volumes/transfers.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/causes.h"
 #include "core/protocol/problems/remedies.h"
 #include "core/protocol/volumes/name.h"
@@ -59,12 +61,10 @@ absl::string_view CopyStateOf(const VolumeCopy& copy) {
 }
 
 http::Response CopyListResponse(const Call& call, const CopyList& copies) {
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.PutEach("volumes", copies,
-                [&](const VolumeCopy* copy, ObjectWriter& item) {
-                  WriteVolumeCopy(call, *copy, item);
-                });
-  });
+  answers::VolumeList out;
+  for (const VolumeCopy* copy : copies)
+    WriteVolumeCopy(call, *copy, *out.add_volumes());
+  return AnswerResponse(out);
 }
 
 // The agent's count of users is some seconds old, so this asks the instances.
@@ -181,45 +181,46 @@ absl::Status CheckAllAreHeard(const Call& call) {
 }
 
 void PutVolumeUsage(const Call& call, const Agent& agent, const std::string& id,
-                    ObjectWriter& out) {
+                    answers::Volume& out) {
   VolumeSurvey& survey = call.volumes.survey;
   if (call.query.Last("usage") == "true") survey.Measure(agent.id);
   const VolumeSurvey::Usage usage = survey.UsageOf(agent.id, id);
-  if (usage.bytes) out.Put("usedBytes", static_cast<int64_t>(*usage.bytes));
-  out.Put("measuring", usage.measuring);
-  if (usage.fills_disk_percent > 0)
-    out.Put("fillsDiskPercent", usage.fills_disk_percent);
-  if (call.state().agents.IsSilent(agent.id))
-    out.Put("hostSilent", true).Put("hostName", agent.name());
+  if (usage.bytes) out.set_used_bytes(*usage.bytes);
+  out.set_measuring(usage.measuring);
+  out.set_fills_disk_percent(usage.fills_disk_percent);
+  out.set_host_silent(call.state().agents.IsSilent(agent.id));
+  if (out.host_silent()) out.set_host_name(agent.name());
 }
 
 void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
-                     ObjectWriter& out) {
-  out.Put("kind", "named").Put("name", copy.name).Put("copyId", copy.id);
-  out.Put("host", copy.agent->hostname).Put("agentId", copy.agent->id);
-  out.Put("state", CopyStateOf(copy));
-  if (copy.has_later_writes) out.Put("laterWrites", true);
-  out.PutIfSet("reason", copy.report && !copy.report->error.empty()
-                             ? copy.report->error
-                             : copy.hold);
-  std::vector<std::string> apps = AppsUsing(call.state(), copy.name);
-  std::erase_if(apps, [&](const std::string& id) { return !call.Reads(id); });
-  out.Put("apps", apps);
+                     answers::Volume& out) {
+  out.set_kind("named");
+  out.set_name(copy.name);
+  out.set_copy_id(copy.id);
+  out.set_host(copy.agent->hostname);
+  out.set_agent_id(copy.agent->id);
+  out.set_state(std::string(CopyStateOf(copy)));
+  out.set_later_writes(copy.has_later_writes);
+  out.set_reason(copy.report && !copy.report->error.empty() ? copy.report->error
+                                                            : copy.hold);
+  for (const std::string& id : AppsUsing(call.state(), copy.name)) {
+    if (call.Reads(id)) out.add_apps(id);
+  }
   const RunSpecPtr app = ReplaceableUserOf(call.state(), copy.name);
   if (app && call.Reads(app->id))
-    out.Put("replica", ReplicaName(app->id, ReplicaOfVolume(*app, copy.name)));
+    out.set_replica(ReplicaName(app->id, ReplicaOfVolume(*app, copy.name)));
   const AgentTable& agents = call.state().agents;
-  if (copy.goal == VolumeCopy::Goal::kCurrent &&
-      IsLostAgent(call.state(), *copy.agent) &&
-      agents.IsRemoved(copy.agent->id))
-    out.Put("hostRemoved", true);
+  out.set_host_removed(copy.goal == VolumeCopy::Goal::kCurrent &&
+                       IsLostAgent(call.state(), *copy.agent) &&
+                       agents.IsRemoved(copy.agent->id));
   if (copy.has_later_writes || agents.IsSilent(copy.agent->id))
     PutWayBack(call, copy.name, copy.id, out);
-  out.Put("createdAt", copy.created_at);
-  out.PutIfSet("expiresAt",
-               copy.deleted_at && !copy.has_later_writes
-                   ? *copy.deleted_at + call.engine.options().volume_retention
-                   : copy.expires_at);
+  out.set_created_at(FormatTimestamp(copy.created_at));
+  const auto expiry =
+      copy.deleted_at && !copy.has_later_writes
+          ? *copy.deleted_at + call.engine.options().volume_retention
+          : copy.expires_at;
+  if (expiry) out.set_expires_at(FormatTimestamp(*expiry));
   PutVolumeUsage(call, *copy.agent, copy.id, out);
 }
 
@@ -263,20 +264,17 @@ http::Response DeleteNamedVolume(const Call& call) {
   if (!doomed.ok()) return ErrorResponse(doomed.status());
   NamedVolumes& named = call.volumes.named;
   const bool keeps = call.query.Flag("keep");
-  http::Response response = ObjectResponse([&](ObjectWriter& out) {
-    out.PutEach("volumes", *doomed,
-                [&](const VolumeCopy* copy, ObjectWriter& item) {
-                  WriteVolumeCopy(call, *copy, item);
-                  item.Put("restorable", keeps && named.IsKeptByDelete(*copy));
-                });
-    if (!call.query.Last("keep") &&
-        std::ranges::any_of(*doomed, [](const VolumeCopy* copy) {
-          return copy->goal == VolumeCopy::Goal::kCurrent;
-        }))
-      out.Put("warning",
-              "This request destroys the data for good; with keep=true, the "
-              "volume can be restored");
-  });
+  answers::VolumeList out;
+  for (const VolumeCopy* copy : *doomed) {
+    answers::Volume& item = *out.add_volumes();
+    WriteVolumeCopy(call, *copy, item);
+    item.set_restorable(keeps && named.IsKeptByDelete(*copy));
+    if (!call.query.Last("keep") && copy->goal == VolumeCopy::Goal::kCurrent)
+      out.set_warning(
+          "This request destroys the data for good; with keep=true, the "
+          "volume can be restored");
+  }
+  http::Response response = AnswerResponse(out);
   if (call.query.Flag("dryRun")) return response;
   if (keeps) {
     named.Delete(call.id);

@@ -5,8 +5,11 @@
 
 #include <string>
 
-#include "core/definitions/json/object.h"
 #include "core/marathon/http/call.h"
+
+namespace quorate::answers {
+class Volume;
+}  // namespace quorate::answers
 
 namespace quorate::marathon::handlers {
 
@@ -16,12 +19,12 @@ absl::Status CheckCreation(const Call& call, const std::string& agent_id);
 absl::Status CheckAllAreHeard(const Call& call);
 
 void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
-                     ObjectWriter& out);
+                     answers::Volume& out);
 
 // Writes the latest measurement of a volume of either kind, and begins a new
 // one if the request has usage=true.
 void PutVolumeUsage(const Call& call, const Agent& agent, const std::string& id,
-                    ObjectWriter& out);
+                    answers::Volume& out);
 
 }  // namespace quorate::marathon::handlers
 

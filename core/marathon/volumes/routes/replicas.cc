@@ -2,7 +2,6 @@
 
 #include "core/marathon/engine/volumes/replicas.h"
 
-#include <numeric>
 #include <string>
 #include <vector>
 
@@ -19,6 +18,8 @@
 #include "core/marathon/volumes/routes/routes.h"
 #include "core/marathon/volumes/routes/way_back.h"
 #include "core/marathon/volumes/transfers.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/causes.h"
 #include "core/protocol/problems/remedies.h"
 #include "io/status_macros.h"
@@ -45,38 +46,37 @@ absl::string_view ReplicaStateOf(const Instance* instance) {
 }
 
 void WriteReplica(const State& state, const Workload& workload, int index,
-                  ObjectWriter& out) {
+                  answers::Replica& out) {
   const Instance* instance = InstanceAt(workload.instances, index);
   const std::vector<std::string> names =
       NamedVolumesOf(*workload.active, index);
   const VolumeCopy* copy =
       names.empty() ? nullptr : state.FindVolume(names.front());
-  out.Put("name", ReplicaName(workload.id, index)).Put("index", index);
-  out.Put("state", ReplicaStateOf(instance)).Put("volumes", names);
-  out.Put("primary",
-          instance != nullptr && instance == PrimaryOf(workload.instances));
+  out.set_name(ReplicaName(workload.id, index));
+  out.set_index(index);
+  out.set_state(std::string(ReplicaStateOf(instance)));
+  *out.mutable_volumes() = answers::Strings(names);
+  out.set_primary(instance != nullptr &&
+                  instance == PrimaryOf(workload.instances));
   if (instance != nullptr) {
-    out.Put("host", instance->agent->hostname)
-        .Put("taskId", instance->tasks.front().id);
     const Task& task = instance->tasks.front();
-    if (task.health.empty() || task.process.lacks_check)
-      out.Put("unchecked", true);
+    out.set_host(instance->agent->hostname);
+    out.set_task_id(task.id);
+    out.set_unchecked(task.health.empty() || task.process.lacks_check);
   } else if (copy != nullptr) {
-    out.Put("host", copy->agent->hostname);
+    out.set_host(copy->agent->hostname);
   }
 }
 
 http::Response ReplicaListResponse(const Call& call, const Workload& workload) {
-  std::vector<int> indexes(workload.active && IsIndexed(*workload.active)
-                               ? workload.active->instances
-                               : 0);
-  std::iota(indexes.begin(), indexes.end(), 1);
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.PutEach("replicas", indexes, [&](int index, ObjectWriter& item) {
-      WriteReplica(call.state(), workload, index, item);
-    });
-    out.Put("reason", WaitReason(call.state(), workload, call.clock.Now()));
-  });
+  const int count = workload.active && IsIndexed(*workload.active)
+                        ? workload.active->instances
+                        : 0;
+  answers::ReplicaList out;
+  for (int index = 1; index <= count; ++index)
+    WriteReplica(call.state(), workload, index, *out.add_replicas());
+  out.set_reason(WaitReason(call.state(), workload, call.clock.Now()));
+  return AnswerResponse(out);
 }
 
 absl::StatusOr<std::vector<std::string>> VolumesToReplace(const Call& call) {

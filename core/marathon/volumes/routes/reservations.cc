@@ -7,12 +7,14 @@
 #include "core/definitions/json/field.h"
 #include "core/definitions/json/text.h"
 #include "core/definitions/spec/names.h"
+#include "core/definitions/spec/version.h"
 #include "core/marathon/engine/volumes/adoption.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/http/views/tasks.h"
 #include "core/marathon/planning/tasks/ids.h"
 #include "core/marathon/volumes/routes/routes.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/api/json.h"
 #include "core/protocol/api/mesos.pb.h"
 #include "io/status_macros.h"
@@ -23,26 +25,33 @@ namespace {
 constexpr size_t kMaxAgentNameBytes = 255;
 constexpr size_t kMaxAdoptedResources = 1000;
 
-void WriteReservation(const State& state, const Reservation& reservation,
-                      ObjectWriter& out) {
+answers::Reservation DescribeReservation(const State& state,
+                                         const Reservation& reservation) {
   constexpr absl::string_view kGoalNames[] = {"run", "keep", "release"};
-  const std::string task_id = LastTaskIdOf(reservation);
-  out.Put("instanceId", reservation.id).Put("appId", reservation.spec_id);
-  out.Put("taskId", task_id).Put("inUse", state.FindByTask(task_id) != nullptr);
-  out.Put("host", reservation.agent->hostname)
-      .Put("slaveId", reservation.agent->id);
-  out.Put("role", reservation.role).Put("createdAt", reservation.created_at);
+  answers::Reservation out;
+  out.set_instance_id(reservation.id);
+  out.set_app_id(reservation.spec_id);
+  out.set_task_id(LastTaskIdOf(reservation));
+  out.set_in_use(state.FindByTask(out.task_id()) != nullptr);
+  out.set_host(reservation.agent->hostname);
+  out.set_agent_id(reservation.agent->id);
+  out.set_role(reservation.role);
+  out.set_created_at(FormatTimestamp(reservation.created_at));
   // A retained reservation belongs to no app, and is released when it expires.
   const Reservation::Goal goal =
       reservation.retained() ? Reservation::Goal::kRelease : reservation.goal;
-  out.Put("goal", NameOf(goal, kGoalNames));
-  out.PutIfSet("expiresAt", reservation.expires_at);
-  out.Put("adopted", reservation.volume_ids != nullptr);
-  out.Put("spare", reservation.spare);
+  out.set_goal(std::string(NameOf(goal, kGoalNames)));
+  if (reservation.expires_at)
+    out.set_expires_at(FormatTimestamp(*reservation.expires_at));
+  out.set_adopted(reservation.volume_ids != nullptr);
+  out.set_spare(reservation.spare);
   const RunSpecPtr spec = state.catalog.FindSpec(reservation.spec_id);
   if (spec && goal != Reservation::Goal::kRelease) {
-    PutLocalVolumes(*spec, reservation.id, out, reservation.volume_ids.get());
+    out.set_lists_volumes(true);
+    *out.mutable_local_volumes() =
+        LocalVolumesOf(*spec, reservation.id, reservation.volume_ids.get());
   }
+  return out;
 }
 
 absl::StatusOr<Resources> ReadReserved(const Field& field) {
@@ -79,16 +88,12 @@ absl::StatusOr<Adoption> ReadAdoption(const Call& call) {
 }  // namespace
 
 http::Response ListReservations(const Call& call) {
-  std::vector<const Reservation*> reservations;
+  answers::ReservationList out;
   for (const auto& [id, reservation] : call.state().reservations) {
-    if (call.Reads(reservation.spec_id)) reservations.push_back(&reservation);
+    if (call.Reads(reservation.spec_id))
+      *out.add_reservations() = DescribeReservation(call.state(), reservation);
   }
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.PutEach("reservations", reservations,
-                [&](const Reservation* one, ObjectWriter& item) {
-                  WriteReservation(call.state(), *one, item);
-                });
-  });
+  return AnswerResponse(out);
 }
 
 http::Response PutReservation(const Call& call) {
@@ -98,8 +103,7 @@ http::Response PutReservation(const Call& call) {
       call.engine.Adopt(*adoption, call.query.Flag("dryRun"));
   if (!record.ok()) return ErrorResponse(record.status());
   call.affected.insert(record->spec_id);
-  return ObjectResponse(
-      [&](ObjectWriter& out) { WriteReservation(call.state(), *record, out); });
+  return AnswerResponse(DescribeReservation(call.state(), *record));
 }
 
 http::Response DetachReservation(const Call& call) {
@@ -109,7 +113,9 @@ http::Response DetachReservation(const Call& call) {
   const absl::Status status =
       call.engine.Detach(call.name, call.query.Flag("dryRun"));
   if (!status.ok()) return ErrorResponse(status);
-  return ObjectResponse([&](ObjectWriter& out) { out.Put("found", found); });
+  answers::Detachment out;
+  out.set_found(found);
+  return AnswerResponse(out);
 }
 
 }  // namespace quorate::marathon::handlers

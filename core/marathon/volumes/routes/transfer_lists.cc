@@ -8,49 +8,50 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/definitions/spec/id.h"
+#include "core/definitions/spec/version.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/volumes/parts.h"
 #include "core/marathon/volumes/routes/routes.h"
 #include "core/marathon/volumes/routes/transfers.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/problems/remedies.h"
 
 namespace quorate::marathon::handlers {
 namespace {
 
-io::WallTime TimeOfSeconds(int64_t seconds) {
-  return io::WallTime() + std::chrono::seconds(seconds);
+std::string TimestampOfSeconds(int64_t seconds) {
+  return FormatTimestamp(io::WallTime() + std::chrono::seconds(seconds));
 }
 
-template <typename Texts>
-std::vector<std::string> TextsOf(const Texts& texts) {
-  return {texts.begin(), texts.end()};
-}
-
-void WriteTransfer(const records::Transfer* transfer, ObjectWriter& out) {
-  const records::Transfer& t = *transfer;
-  out.Put("id", t.id())
-      .Put("kind", absl::AsciiStrToLower(t.Kind_Name(t.kind())));
-  out.Put("volume", t.volume())
-      .Put("instanceId", IsNamedSeries(t.series()) ? "" : t.source());
-  out.Put("source", t.source()).Put("from", t.from()).Put("to", t.to());
-  out.Put("state", absl::AsciiStrToLower(t.State_Name(t.state())))
-      .Put("step", t.step());
-  out.Put("bytesDone", t.bytes_done()).Put("bytesTotal", t.bytes_total());
-  out.Put("switched", t.switched())
-      .Put("error", t.error())
-      .PutIfSet("backup", t.backup());
-  out.PutIfSet("codes", TextsOf(t.codes()));
-  out.PutIfSet("companions", TextsOf(t.companions()));
-  out.PutIfSet("warnings", TextsOf(t.warnings()));
-  out.PutIfSet("newVolumes", TextsOf(t.new_volumes()));
-  out.PutIfSet("undoneBy", t.undone_by()).PutIfSet("service", t.service());
-  if (t.kept_for_good()) out.Put("keptForGood", true);
-  out.PutIfSet("sourceAgentId", t.source_agent());
-  if (t.has_paused_seconds()) out.Put("pausedSeconds", t.paused_seconds());
-  out.Put("startedAt", TimeOfSeconds(t.started_at()));
+void WriteTransfer(const records::Transfer& t, answers::Transfer& out) {
+  out.set_id(t.id());
+  out.set_kind(absl::AsciiStrToLower(t.Kind_Name(t.kind())));
+  out.set_volume(t.volume());
+  if (!IsNamedSeries(t.series())) out.set_instance_id(t.source());
+  out.set_source(t.source());
+  out.set_from(t.from());
+  out.set_to(t.to());
+  out.set_state(absl::AsciiStrToLower(t.State_Name(t.state())));
+  out.set_step(t.step());
+  out.set_bytes_done(t.bytes_done());
+  out.set_bytes_total(t.bytes_total());
+  out.set_switched(t.switched());
+  out.set_error(t.error());
+  out.set_backup(t.backup());
+  *out.mutable_codes() = t.codes();
+  *out.mutable_companions() = t.companions();
+  *out.mutable_warnings() = t.warnings();
+  *out.mutable_new_volumes() = t.new_volumes();
+  out.set_undone_by(t.undone_by());
+  out.set_service(t.service());
+  out.set_kept_for_good(t.kept_for_good());
+  out.set_source_agent_id(t.source_agent());
+  if (t.has_paused_seconds()) out.set_paused_seconds(t.paused_seconds());
+  out.set_started_at(TimestampOfSeconds(t.started_at()));
   if (t.has_finished_at())
-    out.Put("finishedAt", TimeOfSeconds(t.finished_at()));
-  if (t.has_stopped_seconds()) out.Put("stoppedSeconds", t.stopped_seconds());
+    out.set_finished_at(TimestampOfSeconds(t.finished_at()));
+  if (t.has_stopped_seconds()) out.set_stopped_seconds(t.stopped_seconds());
 }
 
 bool IsAbout(const records::Transfer& transfer, const std::string& id) {
@@ -59,35 +60,34 @@ bool IsAbout(const records::Transfer& transfer, const std::string& id) {
 }
 
 void WriteBackups(const Call& call, const std::string& key,
-                  const VolumeSeries& series, ObjectWriter& out) {
+                  const VolumeSeries& series, answers::Backups& out) {
   const BackupPlans& plans = call.volumes.transfers.plans();
   const records::BackupSettings& settings = plans.Of(key).settings();
   const auto& history = plans.HistoryOf(key, series.id);
-  out.Put("volume", SubjectOfPlan(key))
-      .Put("instanceId", IsNamedSeries(series.id) ? "" : series.copy);
-  out.PutIfSet("scope", plans.Of(key).scope());
+  out.set_volume(SubjectOfPlan(key));
+  if (!IsNamedSeries(series.id)) out.set_instance_id(series.copy);
+  out.set_scope(plans.Of(key).scope());
   // Its URL may hold a password.
-  out.Put("repository", call.caller.MayAll(rights::Right::kAdminister)
-                            ? settings.repository()
-                            : "");
-  out.Put("everySeconds", settings.every_seconds())
-      .Put("keep", settings.keep());
-  if (settings.has_at_seconds()) out.Put("atSeconds", settings.at_seconds());
-  out.Put("stopsUsers", history.has_stopped_users()
-                            ? history.stopped_users()
-                            : !plans.Of(key).has_scope() && !settings.live() &&
-                                  settings.before().empty());
-  out.Put("sameDisk", history.same_disk());
-  if (history.has_rival() && !series.deleted) out.Put("secondCopy", true);
-  out.PutIfSet("companions", TextsOf(history.companions()));
-  out.PutIfSet("warnings", TextsOf(history.warnings()));
+  if (call.caller.MayAll(rights::Right::kAdminister))
+    out.set_repository(settings.repository());
+  out.set_every_seconds(settings.every_seconds());
+  out.set_keep(settings.keep());
+  if (settings.has_at_seconds()) out.set_at_seconds(settings.at_seconds());
+  out.set_stops_users(history.has_stopped_users()
+                          ? history.stopped_users()
+                          : !plans.Of(key).has_scope() && !settings.live() &&
+                                settings.before().empty());
+  out.set_same_disk(history.same_disk());
+  out.set_second_copy(history.has_rival() && !series.deleted);
+  *out.mutable_companions() = history.companions();
+  *out.mutable_warnings() = history.warnings();
+  out.set_overdue(plans.IsOverdue(key, series));
   // A deleted volume gets no further backup, which could end the error.
-  out.Put("overdue", plans.IsOverdue(key, series))
-      .Put("lastError", series.deleted ? "" : history.last_error());
+  if (!series.deleted) out.set_last_error(history.last_error());
   if (history.has_last_success())
-    out.Put("lastSuccess", TimeOfSeconds(history.last_success()));
-  out.Put("ids", TextsOf(history.backups()))
-      .Put("hasData", series.has_data && !series.deleted);
+    out.set_last_success(TimestampOfSeconds(history.last_success()));
+  *out.mutable_ids() = history.backups();
+  out.set_has_data(series.has_data && !series.deleted);
 }
 
 }  // namespace
@@ -97,24 +97,20 @@ http::Response TransferList(
     const std::vector<std::string>& left_out) {
   const BackupPlans& plans = call.volumes.transfers.plans();
   const bool is_volume = !SeriesOf(call.state(), call.id).empty();
-  std::vector<std::pair<std::string, VolumeSeries>> backed_up;
+  answers::TransferList out;
+  for (const records::Transfer* each : transfers)
+    WriteTransfer(*each, *out.add_transfers());
   for (const auto& [key, plan] : plans.all()) {
     const bool is_asked_for =
         is_volume
             ? key == call.id
             : IsWithin(SubjectOfPlan(key), call.id) || plan.scope() == call.id;
     if (!is_asked_for || !call.Reads(SubjectOfPlan(key))) continue;
-    for (VolumeSeries& series : plans.SeriesOfPlan(key))
-      backed_up.emplace_back(key, std::move(series));
+    for (const VolumeSeries& series : plans.SeriesOfPlan(key))
+      WriteBackups(call, key, series, *out.add_backups());
   }
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.PutEach("transfers", transfers, WriteTransfer)
-        .PutEach("backups", backed_up,
-                 [&](const auto& each, ObjectWriter& item) {
-                   WriteBackups(call, each.first, each.second, item);
-                 });
-    out.PutIfSet("leftOut", left_out);
-  });
+  *out.mutable_left_out() = answers::Strings(left_out);
+  return AnswerResponse(out);
 }
 
 http::Response ListTransfers(const Call& call) {

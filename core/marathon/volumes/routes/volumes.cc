@@ -12,11 +12,13 @@
 #include "core/definitions/spec/id.h"
 #include "core/definitions/spec/named_mounts.h"
 #include "core/definitions/spec/residency.h"
+#include "core/definitions/spec/version.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/volumes/routes/named_volumes.h"
 #include "core/marathon/volumes/routes/routes.h"
 #include "core/marathon/volumes/routes/way_back.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/causes.h"
 #include "io/status_macros.h"
 
@@ -41,47 +43,40 @@ absl::string_view VolumeStateOf(const State& state,
   return reservation.goal == Reservation::Goal::kRun ? "waiting" : "idle";
 }
 
+void WritePersistentVolume(const Call& call, const Reservation& owner,
+                           const VolumeSpec* volume, answers::Volume& out) {
+  out.set_kind("persistent");
+  out.set_app_id(owner.spec_id);
+  out.set_name(NameOfVolume(volume));
+  out.set_instance_id(owner.id);
+  out.set_persistence_id(VolumeId(owner.id, *volume, owner.volume_ids.get()));
+  out.set_role(owner.role);
+  out.set_type(volume->persistent->type);
+  out.set_size(volume->persistent->size);
+  out.set_host(owner.agent->hostname);
+  out.set_agent_id(owner.agent->id);
+  out.set_agent_gone(owner.agent_gone);
+  out.set_state(std::string(VolumeStateOf(call.state(), owner)));
+  out.set_created_at(FormatTimestamp(owner.created_at));
+  out.set_later_writes(owner.has_later_writes);
+  if (owner.expires_at && !owner.has_later_writes)
+    out.set_expires_at(FormatTimestamp(*owner.expires_at));
+  if (owner.has_later_writes || call.state().agents.IsSilent(owner.agent->id))
+    PutWayBack(call, owner.spec_id, owner.id, out);
+  PutVolumeUsage(call, *owner.agent, out.persistence_id(), out);
+}
+
 http::Response VolumeList(const Call& call, const ReservationList& owners,
                           const std::vector<const VolumeCopy*>& copies = {}) {
-  struct Entry {
-    const Reservation* owner = nullptr;
-    const VolumeSpec* volume = nullptr;
-    const VolumeCopy* named = nullptr;
-  };
-  std::vector<Entry> volumes;
+  answers::VolumeList out;
   for (const Reservation* owner : owners) {
     if (!owner->spec) continue;
-    for (const VolumeSpec* volume : PersistentVolumesOf(*owner->spec)) {
-      volumes.push_back({owner, volume});
-    }
+    for (const VolumeSpec* volume : PersistentVolumesOf(*owner->spec))
+      WritePersistentVolume(call, *owner, volume, *out.add_volumes());
   }
-  for (const VolumeCopy* copy : copies) volumes.push_back({.named = copy});
-  const auto write = [&](const auto& entry, ObjectWriter& out) {
-    const auto& [owner, volume, named] = entry;
-    if (named != nullptr) return WriteVolumeCopy(call, *named, out);
-    out.Put("kind", "persistent").Put("appId", owner->spec_id);
-    out.Put("name", NameOfVolume(volume)).Put("instanceId", owner->id);
-    out.Put("persistenceId",
-            VolumeId(owner->id, *volume, owner->volume_ids.get()));
-    out.Put("role", owner->role).Put("type", volume->persistent->type);
-    out.Put("size", volume->persistent->size);
-    out.Put("host", owner->agent->hostname).Put("agentId", owner->agent->id);
-    out.Put("agentGone", owner->agent_gone);
-    out.Put("state", VolumeStateOf(call.state(), *owner));
-    out.Put("createdAt", owner->created_at);
-    if (owner->has_later_writes) {
-      out.Put("laterWrites", true);
-    } else {
-      out.PutIfSet("expiresAt", owner->expires_at);
-    }
-    if (owner->has_later_writes ||
-        call.state().agents.IsSilent(owner->agent->id))
-      PutWayBack(call, owner->spec_id, owner->id, out);
-    PutVolumeUsage(call, *owner->agent,
-                   VolumeId(owner->id, *volume, owner->volume_ids.get()), out);
-  };
-  return ObjectResponse(
-      [&](ObjectWriter& out) { out.PutEach("volumes", volumes, write); });
+  for (const VolumeCopy* copy : copies)
+    WriteVolumeCopy(call, *copy, *out.add_volumes());
+  return AnswerResponse(out);
 }
 
 absl::Status NoneKept(const std::string& id) {

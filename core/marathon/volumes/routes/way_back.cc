@@ -8,6 +8,7 @@
 #include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/volumes/parts.h"
 #include "core/marathon/volumes/transfers.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/problems/volumes.h"
 
 namespace quorate::marathon::handlers {
@@ -19,15 +20,15 @@ constexpr io::Duration kFailedRestoreMemory = std::chrono::hours(1);
 // `lost` is set if the volume is restored with all replicas of that service.
 void FindLastBackup(const Call& call, const std::string& volume,
                     const VolumeSeries& series, const RunSpecPtr& lost,
-                    client::VolumeRecord& found) {
+                    answers::Volume& found) {
   const BackupPlans& plans = call.volumes.transfers.plans();
   std::vector<std::string> keys = {volume};
   if (lost) {
     keys = plans.SourcesFor(*lost);
-    found.several_backups =
+    found.set_several_backups(
         plans.TakesOneReplica(*lost) &&
         std::ranges::count_if(keys, std::not_fn(IsReplicasKey)) > 1 &&
-        !IsReplicasKey(keys.front());
+        !IsReplicasKey(keys.front()));
     keys.push_back(plans.TakesOneReplica(*lost) ? ReplicasKey(lost->id)
                                                 : volume);
   } else if (IsNamedSeries(series.id)) {
@@ -39,16 +40,16 @@ void FindLastBackup(const Call& call, const std::string& volume,
     }
   }
   // The repository of a restored cluster may have backups that it cannot list.
-  found.no_backup = plans.Of(keys.front()).settings().repository().empty();
+  found.set_no_backup(plans.Of(keys.front()).settings().repository().empty());
   for (const std::string& key : keys) {
     const auto& history = plans.HistoryOf(key, key == volume ? series.id : key);
     if (history.backups().empty()) continue;
-    found.no_backup = false;
-    found.last_backup = *history.backups().rbegin();
-    if (key != volume) found.backup_of = key;
+    found.set_no_backup(false);
+    found.set_last_backup(*history.backups().rbegin());
+    if (key != volume) found.set_backup_of(key);
     break;
   }
-  if (lost) found.backup_of = lost->id;
+  if (lost) found.set_backup_of(lost->id);
 }
 
 bool HasJustFailed(const Call& call, const records::Transfer& transfer) {
@@ -59,7 +60,7 @@ bool HasJustFailed(const Call& call, const records::Transfer& transfer) {
 }
 
 void FindFailedRestore(const Call& call, const VolumeSeries& series,
-                       const RunSpecPtr& lost, client::VolumeRecord& found) {
+                       const RunSpecPtr& lost, answers::Volume& found) {
   const Transfers& transfers = call.volumes.transfers;
   for (const auto& [number, each] : transfers.all()) {
     if (each.kind() != each.RESTORE || each.has_new_name() ||
@@ -72,7 +73,7 @@ void FindFailedRestore(const Call& call, const VolumeSeries& series,
     const bool has_failed =
         HasJustFailed(call, each) &&
         (each.host_is_off() || call.state().agents.IsRemoved(series.agent->id));
-    found.failed_restore_of = has_failed ? each.volume() : "";
+    found.set_failed_restore_of(has_failed ? each.volume() : "");
   }
 }
 
@@ -90,10 +91,10 @@ RunSpecPtr ServiceLeftWithoutData(const State& state,
   return nullptr;
 }
 
-client::VolumeRecord FindWayBack(const Call& call, const std::string& volume,
-                                 const std::string& copy, RunSpecPtr service) {
+answers::Volume FindWayBack(const Call& call, const std::string& volume,
+                            const std::string& copy, RunSpecPtr service) {
   const State& state = call.state();
-  client::VolumeRecord found;
+  answers::Volume found;
   const std::vector<VolumeSeries> all = SeriesOf(state, volume);
   const auto series = std::ranges::find(all, copy, &VolumeSeries::copy);
   const records::Transfer* other = call.volumes.transfers.UnfinishedOf(
@@ -101,12 +102,12 @@ client::VolumeRecord FindWayBack(const Call& call, const std::string& volume,
                           : series->id);
   // A scheduled backup gives way.
   if (other != nullptr && !other->scheduled())
-    found.running_transfer_of =
-        call.Reads(other->volume()) ? other->volume() : volume;
+    found.set_running_transfer_of(call.Reads(other->volume()) ? other->volume()
+                                                              : volume);
   if (series == all.end()) {
     for (const auto& [number, each] : call.volumes.transfers.all()) {
       if (each.kept_copy().starts_with(copy))
-        found.failed_restore_of = HasJustFailed(call, each) ? volume : "";
+        found.set_failed_restore_of(HasJustFailed(call, each) ? volume : "");
     }
     return found;
   }
@@ -115,18 +116,19 @@ client::VolumeRecord FindWayBack(const Call& call, const std::string& volume,
       !service || !call.volumes.transfers.plans().TakesOneReplica(*service);
   if (service) {
     const int index = ReplicaOfVolume(*service, volume);
-    found.replica = ReplicaName(service->id, index);
-    found.all_replicas_lost = HasLostAllReplicas(state, *service);
-    found.needed_replica =
-        !CheckReplaceable(*state.FindWorkload(service->id), index).ok();
-    if (!found.all_replicas_lost) service = nullptr;
+    found.set_replica(ReplicaName(service->id, index));
+    found.set_all_replicas_lost(HasLostAllReplicas(state, *service));
+    found.set_needed_replica(
+        !CheckReplaceable(*state.FindWorkload(service->id), index).ok());
+    if (!found.all_replicas_lost()) service = nullptr;
   } else {
     service = ServiceLeftWithoutData(state, volume);
   }
   if (service || stands_alone)
     FindLastBackup(call, volume, *series, service, found);
   FindFailedRestore(call, *series, service, found);
-  for (std::string* name : {&found.backup_of, &found.failed_restore_of}) {
+  for (std::string* name :
+       {found.mutable_backup_of(), found.mutable_failed_restore_of()}) {
     if (!name->empty() && !call.Reads(*name)) *name = volume;
   }
   return found;
@@ -135,21 +137,18 @@ client::VolumeRecord FindWayBack(const Call& call, const std::string& volume,
 }  // namespace
 
 void PutWayBack(const Call& call, const std::string& volume,
-                const std::string& copy, ObjectWriter& out) {
-  const client::VolumeRecord found =
+                const std::string& copy, answers::Volume& out) {
+  answers::Volume found =
       FindWayBack(call, volume, copy, ReplaceableUserOf(call.state(), volume));
-  if (found.all_replicas_lost) out.Put("allReplicasLost", true);
-  if (found.no_backup) out.Put("noBackup", true);
-  if (found.several_backups) out.Put("severalBackups", true);
-  if (found.needed_replica) out.Put("neededReplica", true);
-  out.PutIfSet("backupOf", found.backup_of);
-  out.PutIfSet("runningTransferOf", found.running_transfer_of);
-  out.PutIfSet("failedRestoreOf", found.failed_restore_of);
-  // It stands for 'mesos volume restore --lost', which takes no other host.
+  // WriteVolumeCopy names the replica, if the caller may read its service.
+  found.clear_replica();
+  // A `last_backup` stands for 'mesos volume restore --lost', which takes no
+  // other host.
   const auto named = call.state().volume_copies.find(copy);
-  if (named != call.state().volume_copies.end() &&
-      IsLostAgent(call.state(), *named->second.agent))
-    out.PutIfSet("lastBackup", found.last_backup);
+  if (named == call.state().volume_copies.end() ||
+      !IsLostAgent(call.state(), *named->second.agent))
+    found.clear_last_backup();
+  out.MergeFrom(found);
 }
 
 std::string WayBackOfReplicas(const Call& call, const RunSpec& service) {
