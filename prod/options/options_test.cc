@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "core/flags/mesos/mesos_flags.h"
 #include "io/status_macros.h"
 #include "prod/cmd/agent/agent_options.h"
 #include "prod/cmd/master/master_options.h"
 #include "prod/options/common.h"
-#include "prod/options/mesos_flags.h"
 
 namespace quorate::options {
 namespace {
@@ -109,10 +109,12 @@ TEST(MasterOptions, AgreeWithTheTableOfMesosFlags) {
   MasterFlags values;
   flags::FlagSet flags(MasterProgram());
   values.AddTo(&flags);
-  for (const std::string& name : ImplementedMesosFlags(MesosProgram::kMaster)) {
+  for (const std::string& name :
+       flags::ImplementedMesosFlags(flags::MesosProgram::kMaster)) {
     EXPECT_TRUE(flags.Implements(name)) << name;
   }
-  for (const auto& entry : UnsupportedMesosFlags(MesosProgram::kMaster)) {
+  for (const auto& entry :
+       flags::UnsupportedMesosFlags(flags::MesosProgram::kMaster)) {
     EXPECT_FALSE(flags.Implements(entry.name)) << entry.name;
   }
 }

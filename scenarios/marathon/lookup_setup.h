@@ -25,7 +25,7 @@ struct LookupSetup {
       : world(world),
         c(world, 3, options),
         mesos(world, c.cluster.network(),
-              {.servers = ServersOf(c),
+              {.variables = ServersOf(c),
                .last_progress = [&world] { return world.now(); },
                .record = [](const std::string&) {},
                .client_number = 1}) {
@@ -63,14 +63,14 @@ struct LookupSetup {
       world.FailStuck(
           absl::StrCat(line, " exits with ", exit.code, ": ", exit.output));
   }
-  static cli::commands::Servers ServersOf(MarathonCluster& c) {
+  static cli::Variables ServersOf(MarathonCluster& c) {
     std::vector<io::Endpoint> marathons;
     marathons.reserve(c.marathon.instances().size());
     for (const auto* node : c.marathon.instances())
       marathons.push_back(node->address());
-    return {.master = hosts::EndpointsText(c.cluster.master_endpoints()),
-            .marathon = hosts::EndpointsText(marathons),
-            .chosen = true};
+    return {
+        {"MESOS_MASTER", hosts::EndpointsText(c.cluster.master_endpoints())},
+        {"MESOS_MARATHON", hosts::EndpointsText(marathons)}};
   }
   // The directories of the layers that all containers run.
   std::set<std::string> Layers() {

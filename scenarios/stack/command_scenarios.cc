@@ -249,7 +249,7 @@ SCENARIO(Commands, AProcessThatHasRestartedInPlaceCountsAsRunning) {
   REQUIRE_NOW(s.Deploys("restart: always"));
   sim::stack::Kiosk::Crash(*s.kiosk.Only("web"));
   world.RunFor(10s);
-  EXPECT_NOW(s.kiosk.Says("stats kiosk", "kiosk_web"));
+  EXPECT_NOW(s.kiosk.Says("stats kiosk --json", R"("instances":1)"));
 }
 
 SCENARIO(Commands, AForcedEditFinishesAnUpgradeThatAwaitsALostHost) {

@@ -165,6 +165,9 @@ bool Script::Cat() {
 void Script::Print(absl::string_view text) {
   if (pipes_ != nullptr) return pipes_->Write(text);
   AppendToFile(host_.files(), stdout_path_, text);
+  // A reader takes this for the time of the file's lines.
+  if (const auto file = host_.files().Find(stdout_path_, true); file.ok())
+    (*file)->modified = host_.clock().WallNow();
 }
 
 std::string Script::Resolve(absl::string_view path) const {

@@ -133,7 +133,7 @@ void PrintPrometheusConfig(Session& session, const std::string& keys,
   if (session.json())
     return session.Show(
         json::Value(json::Value::Object{{"config", json::Value(text)}}), {});
-  session.Write(Shell::kStdout, text);
+  session.Write(io::kStdout, text);
   if (access("").empty()) return;
   session.Note(absl::StrCat(
       "Prometheus needs a master's /etc/mesos-security/prometheus as ", keys));

@@ -27,6 +27,9 @@
 #include "core/cli/deploy/definitions.h"
 #include "core/cli/deploy/lines.h"
 #include "core/definitions/compose/encoding.h"
+#include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/meanings.h"
 #include "core/protocol/client/causes.h"
 #include "core/protocol/client/credentials.h"
 #include "core/protocol/client/jobs.h"
@@ -298,37 +301,37 @@ void CheckAllParts(Session& session, const DeployPlan& plan,
 
 // Marathon has no verdict on a taken port while the service is stopped, held
 // at its canaries or has a worse problem.
-bool HasLostPort(const client::AppSummary& app, io::Duration waited) {
+bool HasLostPort(const answers::AppSummary& app, io::Duration waited) {
   constexpr io::Duration kMaxWaitWithoutVerdict = std::chrono::seconds(15);
-  return app.verdict && app.verdict->cause == "port_taken"
-             ? app.verdict->has_expired()
+  return app.verdict().cause() == "port_taken"
+             ? HasExpired(app.verdict())
              : waited > kMaxWaitWithoutVerdict;
 }
 
 // A deployment ends without a published port that another program holds. This
 // follows the verdicts on `apps`, and returns the warning of one that fails.
 std::string AwaitPublishedPorts(Session& session, const DefinitionFile& project,
-                                std::vector<client::AppSummary> apps) {
+                                std::vector<answers::AppSummary> apps) {
   const io::Instant began = session.clock().Now();
   // The first summaries may be from before Marathon has renewed its deadline.
   for (bool is_first = true;; is_first = false) {
     bool waits = false;
-    for (const client::AppSummary& app : apps) {
+    for (const answers::AppSummary& app : apps) {
       const size_t warning =
-          std::ranges::find(app.codes, "port-taken") - app.codes.begin();
-      if (warning >= app.warnings.size() ||
-          std::ranges::count(project.ids, app.id) == 0)
+          std::ranges::find(app.codes(), "port-taken") - app.codes().begin();
+      if (warning >= app.warnings().size() ||
+          std::ranges::count(project.ids, app.id()) == 0)
         continue;
       if (!is_first && HasLostPort(app, session.clock().Now() - began))
-        return Printable(app.id + ": " + app.warnings[warning]);
+        return Printable(app.id() + ": " + app.warnings()[warning]);
       waits = true;
     }
     if (!waits) return "";
     session.Sleep(std::chrono::seconds(1));
-    apps = session
-               .Check(session.AskMarathon<client::AppList>(
-                   {.target = "/v2/quorate/apps"}))
-               .apps;
+    apps = answers::ToVector(session
+                                 .Check(session.AskMarathon<answers::AppList>(
+                                     {.target = "/v2/quorate/apps"}))
+                                 .apps());
   }
 }
 
@@ -428,9 +431,7 @@ void StoreUnchangedProject(Session& session, const DefinitionFile& project) {
 
 }  // namespace
 
-void Deploy(Session& session) { DeployImporting(session, nullptr); }
-
-void DeployImporting(Session& session, const ImportDirectory& import) {
+void Deploy(Session& session, const ImportDirectory& import) {
   ChangeFlags flags(session);
   ComposeDeploy compose(session);
   std::vector<std::string> variables;

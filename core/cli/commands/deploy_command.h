@@ -8,9 +8,8 @@
 
 namespace quorate::cli::commands {
 
-void Deploy(Session& session);
-// Can also fill volumes from the directories of a Compose project.
-void DeployImporting(Session& session, const ImportDirectory& import);
+// `import` fills volumes from the directories of a Compose project.
+void Deploy(Session& session, const ImportDirectory& import);
 
 }  // namespace quorate::cli::commands
 

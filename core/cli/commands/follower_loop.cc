@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/cli/commands/follow_command.h"
 #include "core/definitions/json/object.h"
+#include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/wire/followers.h"
 
 namespace quorate::cli::commands {
@@ -35,10 +36,10 @@ class FollowerLoop {
     for (; Now() < end || work_; AwaitNextRound()) {
       if (!Ask({.target = path_})) continue;
       if (!identity_.principal.empty() &&
-          source_.principal != identity_.principal)
+          source_.principal() != identity_.principal)
         session_.Fail("the project has another team now");
       // A successor with another user or other credentials is about to start.
-      if (identity_.version < source_.follower_version) continue;
+      if (identity_.version < source_.follower_version()) continue;
       if (work_) ReportWork();
       LookForCommit();
       // A commit may have ended the predecessor, so its correction goes first.
@@ -87,7 +88,7 @@ class FollowerLoop {
         has_logged_in_ ? json::Value()
                        : session_.MasterJson({.target = "/frameworks"});
     if (body.ok()) body = session_.Marathon(request);
-    const auto answer = client::Decode<client::Source>(std::move(body));
+    const auto answer = client::Decode<answers::Source>(std::move(body));
     if (!answer.ok() && !has_logged_in_ &&
         Now() - answered_ > kFollowerFirstRetry &&
         !std::exchange(has_complained_, true))
@@ -101,13 +102,13 @@ class FollowerLoop {
     source_ = session_.Check(answer);
     has_logged_in_ = true;
     answered_ = Now();
-    if (work_ && (work_->request != source_.request ||
-                  work_->commit != source_.commit)) {
+    if (work_ && (work_->request != source_.request() ||
+                  work_->commit != source_.commit())) {
       session_.Print("cancelled " + work_->commit);
       work_.reset();
     }
-    if (look_ &&
-        (look_->request != source_.request || look_->commit != source_.commit))
+    if (look_ && (look_->request != source_.request() ||
+                  look_->commit != source_.commit()))
       look_.reset();
     return true;
   }
@@ -117,24 +118,24 @@ class FollowerLoop {
     return Ask({.method = "PUT",
                 .target = path_ + "::report",
                 .body = marathon::ObjectText([&](marathon::ObjectWriter& out) {
-                  out.Put("request", source_.request);
-                  write(out.Put("after", source_.commit));
+                  out.Put("request", source_.request());
+                  write(out.Put("after", source_.commit()));
                 })});
   }
 
   void LookForCommit() {
-    const bool is_pushed = hook_calls_ != source_.hook_calls;
-    const bool follows = !source_.repository.empty() && !source_.hold;
+    const bool is_pushed = hook_calls_ != source_.hook_calls();
+    const bool follows = !source_.repository().empty() && !source_.hold();
     // Only a look that begins after a rollback, or after a restore of the
     // cluster, finds all earlier pushes.
-    if (look_ && ((source_.is_overruling && !look_->follows_rollback) ||
-                  (source_.is_restored && !look_->follows_restore)))
+    if (look_ && ((source_.overruling() && !look_->follows_rollback) ||
+                  (source_.restored() && !look_->follows_restore)))
       look_.reset();
-    if (look_ && !source_.is_overruling) look_->follows_rollback = false;
-    if (look_ && !source_.is_restored) look_->follows_restore = false;
+    if (look_ && !source_.overruling()) look_->follows_rollback = false;
+    if (look_ && !source_.restored()) look_->follows_restore = false;
     if (look_
             ? follows && look_->is_judged && (is_pushed || Now() >= next_look_)
-            : follows || source_.state == "waiting")
+            : follows || source_.state() == "waiting")
       StartLook(is_pushed);
     if (!look_) return;
     if (!look_->head && Now() - look_->began > kFollowerLookTimeout) {
@@ -145,7 +146,7 @@ class FollowerLoop {
     const auto head = *look_->head;
     if (!std::exchange(look_->is_judged, true)) {
       const io::Duration interval =
-          std::chrono::seconds(source_.interval_seconds);
+          std::chrono::seconds(source_.interval_seconds());
       retry_delay_ =
           head.ok() ? io::Duration::zero()
                     : std::min(interval,
@@ -156,11 +157,11 @@ class FollowerLoop {
   }
 
   void StartLook(bool is_pushed) {
-    hook_calls_ = source_.hook_calls;
-    look_ = Look{source_.request, source_.commit, is_pushed, Now()};
-    look_->follows_rollback = source_.is_overruling;
-    look_->follows_restore = source_.is_restored;
-    if (source_.repository.empty()) {
+    hook_calls_ = source_.hook_calls();
+    look_ = Look{source_.request(), source_.commit(), is_pushed, Now()};
+    look_->follows_rollback = source_.overruling();
+    look_->follows_restore = source_.restored();
+    if (source_.repository().empty()) {
       look_->head = follow::Workspace::Head();
       return;
     }
@@ -175,10 +176,10 @@ class FollowerLoop {
     const std::string error =
         absl::StrCat("cannot fetch: ",
                      status.message().substr(0, wire::kSourceLogBytes / 2));
-    if (source_.state == "waiting") {
+    if (source_.state() == "waiting") {
       session_.Print(error);
       Report([&](auto& out) { out.Put("state", "failed").Put("log", error); });
-    } else if (error != source_.fetch_error && error != source_.log) {
+    } else if (error != source_.fetch_error() && error != source_.log()) {
       Report([&](auto& out) { out.Put("fetchError", error); });
     }
   }
@@ -189,32 +190,33 @@ class FollowerLoop {
         work_ ? std::optional(Now() - work_->last_output) : std::nullopt,
         std::exchange(look_->is_pushed, false));
     const bool has_new_key =
-        source_.known_hosts.empty() && !head.known_hosts.empty();
-    const std::string& known = source_.waiting_commit.empty()
-                                   ? source_.commit
-                                   : source_.waiting_commit;
+        source_.known_hosts().empty() && !head.known_hosts.empty();
+    const std::string& known = source_.waiting_commit().empty()
+                                   ? source_.commit()
+                                   : source_.waiting_commit();
     const bool has_news =
-        !source_.hold && (head.commit != known || source_.is_overruling ||
-                          (source_.is_restored && known == source_.commit));
-    if (!begins && !has_news && !has_new_key && source_.fetch_error.empty())
+        !source_.hold() && (head.commit != known || source_.overruling() ||
+                            (source_.restored() && known == source_.commit()));
+    if (!begins && !has_news && !has_new_key && source_.fetch_error().empty())
       return;
     if (begins) look_->commit = head.commit;
     Report([&](auto& out) {
       out.Put("fetchError", "").Put("knownHosts", head.known_hosts);
       if (has_news) out.Put("head", head.commit);
       if (!begins) return;
-      out.Put("state", source_.hold ? "planning" : "deploying");
+      out.Put("state", source_.hold() ? "planning" : "deploying");
       out.Put("commit", head.commit).Put("log", "");
     });
   }
 
   void StartWork() {
-    session_.Print(absl::StrCat(source_.state, " ", source_.commit));
-    Work& work = work_.emplace(Work{source_.request, source_.commit, Now()});
+    session_.Print(absl::StrCat(source_.state(), " ", source_.commit()));
+    Work& work =
+        work_.emplace(Work{source_.request(), source_.commit(), Now()});
     work.job = workspace_.Deploy(
         follow::DeploymentOf(source_, identity_),
         [this, &work](absl::string_view bytes) {
-          session_.Write(Shell::kStdout, bytes);
+          session_.Write(io::kStdout, bytes);
           work.log.Append(bytes);
           work.last_output = Now();
         },
@@ -237,14 +239,14 @@ class FollowerLoop {
     if (!work.has_succeeded && Now() - work.began > kFollowerMaxWork)
       AbortWork("it was stopped after an hour");
     const std::optional<bool> has_succeeded = work.has_succeeded;
-    if (!has_succeeded && work.log.text == source_.log) return;
+    if (!has_succeeded && work.log.text == source_.log()) return;
     const bool is_reported = Report([&](auto& out) {
       out.Put("commit", work.commit).Put("log", work.log.text);
       out.Put("skippedLines", work.log.skipped_lines);
       if (has_succeeded)
-        out.Put("state", !*has_succeeded ? "failed"
-                         : source_.hold  ? "planned"
-                                         : "deployed");
+        out.Put("state", !*has_succeeded  ? "failed"
+                         : source_.hold() ? "planned"
+                                          : "deployed");
     });
     if (is_reported && has_succeeded) work_.reset();
   }
@@ -253,7 +255,7 @@ class FollowerLoop {
   follow::Workspace& workspace_;
   const follow::Identity& identity_;
   const std::string path_ = wire::kSourcesPath + ("/" + identity_.project);
-  client::Answer<client::Source> source_;
+  answers::Source source_;
   bool has_logged_in_ = false;
   bool has_complained_ = false;
   bool is_woken_ = false;

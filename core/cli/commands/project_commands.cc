@@ -15,6 +15,9 @@
 #include "core/cli/workloads/names.h"
 #include "core/definitions/compose/names.h"
 #include "core/definitions/spec/id.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/client/causes.h"
 #include "core/protocol/client/refusal.h"
 #include "core/protocol/problems/remedies.h"
@@ -54,21 +57,21 @@ each is a YAML document that begins with its path.
 // Marathon gives no verdict while it is away.
 constexpr io::Duration kMaxWaitWithoutJobVerdict = std::chrono::seconds(30);
 
-std::string TextOfFiles(const std::vector<client::ProjectFile>& files) {
-  if (files.size() == 1) return files.front().content;
+std::string TextOfFiles(const std::vector<answers::ProjectFile>& files) {
+  if (files.size() == 1) return files.front().content();
   std::string text;
-  for (const client::ProjectFile& file : files) {
-    absl::StrAppend(&text, "--- # ", Printable(file.path), "\n", file.content,
-                    file.content.ends_with('\n') ? "" : "\n");
+  for (const answers::ProjectFile& file : files) {
+    absl::StrAppend(&text, "--- # ", Printable(file.path()), "\n",
+                    file.content(), file.content().ends_with('\n') ? "" : "\n");
   }
   return text;
 }
 
-DefinitionFile RequestToSwitch(const client::Project& project, const char* verb,
-                               const DeployOptions& options) {
-  return {absl::StrCat(client::ProjectList::kPath, client::IdPath(project.id),
+DefinitionFile RequestToSwitch(const answers::Project& project,
+                               const char* verb, const DeployOptions& options) {
+  return {absl::StrCat(answers::kProjectsPath, client::IdPath(project.id()),
                        "::", verb, QueryOfVerifiedRoute(options)),
-          "", project.services, "POST"};
+          "", answers::ToVector(project.services()), "POST"};
 }
 
 }  // namespace
@@ -77,44 +80,44 @@ void ShowProjectFiles(Session& session) {
   std::string path;
   session.AddFlag(&path, "path");
   const auto words = session.Parse({kFilesUsage, RequiredNames(session), 2});
-  const client::Project project = session.Check(
+  const answers::Project project = session.Check(
       FindProject(session, NameOrLocalProject(session, words), "?embed=files"));
   const std::string number =
-      words.size() > 1 ? words[1] : absl::StrCat(project.version);
-  const auto version = std::ranges::find_if(project.versions, [&](auto& each) {
-    return absl::StrCat(each.number) == number;
-  });
+      words.size() > 1 ? words[1] : absl::StrCat(project.version());
+  const auto version = std::ranges::find_if(
+      project.versions(),
+      [&](auto& each) { return absl::StrCat(each.version()) == number; });
   const std::string subject =
-      Printable(absl::StrCat("version ", number, " of ", project.id));
-  if (version == project.versions.end()) {
+      Printable(absl::StrCat("version ", number, " of ", project.id()));
+  if (version == project.versions().end()) {
     session.Because({client::kNoVersionCode})
         .Fail(
-            project.version == 0
+            project.version() == 0
                 ? absl::StrCat("the project has no version, because its first "
                                "deployment ",
-                               project.status == "Deploying"
+                               project.status() == "Deploying"
                                    ? "has not ended; wait for it"
                                    : "was not completed; deploy it again")
                 : absl::StrCat("there is no ", subject, "; ",
                                problems::Advice(problems::Remedy::kListVersions,
-                                                project.id),
+                                                project.id()),
                                " lists the versions"));
   }
-  std::vector<client::ProjectFile> files = version->files;
+  std::vector<answers::ProjectFile> files = answers::ToVector(version->files());
   if (files.empty())
     session.Fail(subject +
                  " has no files; the next 'mesos deploy' stores them");
-  std::erase_if(files, [&](const client::ProjectFile& file) {
-    return !path.empty() && file.path != path;
+  std::erase_if(files, [&](const answers::ProjectFile& file) {
+    return !path.empty() && file.path() != path;
   });
   if (files.empty())
     session.Fail(absl::StrCat(subject, " has no file '", Printable(path),
                               "'; leave out --path to see them all"));
-  if (version->differs_from_files)
+  if (version->differs_from_files())
     session.Note(absl::StrCat("warning: some services in ", subject,
                               " were not deployed from these files"));
-  if (session.json()) return session.Show(version->source, {});
-  session.Write(Shell::kStdout, TextOfFiles(files));
+  if (session.json()) return session.Show(client::SourceOf(*version), {});
+  session.Write(io::kStdout, TextOfFiles(files));
 }
 
 std::string AwaitProjectJobs(Session& session,
@@ -126,17 +129,17 @@ std::string AwaitProjectJobs(Session& session,
     std::string obstacle(project.status().message());
     std::vector<std::string> lines;
     std::optional<bool> has_expired;
-    for (const client::ProjectJob& job :
-         project.value_or(client::Project()).jobs) {
-      if (std::ranges::count(services, job.service) == 0) continue;
-      if (!job.obstacle.empty())
-        obstacle = absl::StrCat(job.service, ": ", job.obstacle);
-      if (!job.obstacle.empty() && job.verdict)
-        has_expired = has_expired != false && job.verdict->has_expired();
-      if (!job.stopped)
+    const answers::Project found = project.value_or(answers::Project());
+    for (const answers::ProjectJob& job : found.jobs()) {
+      if (std::ranges::count(services, job.service()) == 0) continue;
+      if (!job.obstacle().empty())
+        obstacle = absl::StrCat(job.service(), ": ", job.obstacle());
+      if (!job.obstacle().empty() && job.has_verdict())
+        has_expired = has_expired != false && HasExpired(job.verdict());
+      if (!job.stopped())
         lines.push_back(
-            absl::StrCat("job ", job.name, " runs at '", job.cron, "' in ",
-                         job.time_zone.empty() ? "UTC" : job.time_zone));
+            absl::StrCat("job ", job.name(), " runs at '", job.cron(), "' in ",
+                         job.time_zone().empty() ? "UTC" : job.time_zone()));
     }
     if (obstacle.empty()) {
       for (const std::string& line : lines) session.Progress(Printable(line));
@@ -151,21 +154,21 @@ std::string AwaitProjectJobs(Session& session,
 
 void ShowProjects(Session& session) {
   session.Parse({kProjectsUsage});
-  const auto list = session.Check(session.AskMarathon<client::ProjectList>(
-      {.target = client::ProjectList::kPath}));
+  const auto list = session.Check(session.AskMarathon<answers::ProjectList>(
+      {.target = answers::kProjectsPath}));
   constexpr auto kRight = Table::Align::kRight;
   Table table({{"ID"},
                {"STATUS"},
                {"VERSION", kRight},
                {"SERVICES", kRight},
                {"AVAILABLE", kRight}});
-  for (const client::Project& each : list.projects) {
-    table.Add({Printable(each.id), Printable(each.status),
-               each.version == 0 ? "" : absl::StrCat(each.version),
-               absl::StrCat(each.services.size()),
-               absl::StrCat(each.available, "/", each.instances)});
+  for (const answers::Project& each : list.projects()) {
+    table.Add({Printable(each.id()), Printable(each.status()),
+               each.version() == 0 ? "" : absl::StrCat(each.version()),
+               absl::StrCat(each.services().size()),
+               absl::StrCat(each.available(), "/", each.instances())});
   }
-  session.Show(list.source, table.Lines());
+  session.Show(client::SourceOf(list), table.Lines());
 }
 
 void StartProject(Session& session) {
@@ -175,22 +178,23 @@ void StartProject(Session& session) {
   const std::string word = NameOrLocalProject(
       session, session.Parse({ChangeFlags::Usage(kStartUsage).c_str(),
                               RequiredNames(session), 1}));
-  const client::Project project = session.Check(FindProject(session, word));
-  NoteThatCommitsResume(session, project.id);
+  const answers::Project project = session.Check(FindProject(session, word));
+  NoteThatCommitsResume(session, project.id());
   StartServices(session, RequestToSwitch(project, "start", flags.options()),
                 pull, flags.options());
 }
 
-absl::StatusOr<client::Project> FindProject(Session& session,
-                                            const std::string& word,
-                                            const char* query) {
+absl::StatusOr<answers::Project> FindProject(Session& session,
+                                             const std::string& word,
+                                             const char* query) {
   const std::string id = marathon::ResolveId(
       absl::StrContains(word, '/') ? word : compose::IdSegment(word));
   if (MayBeApp(word) && marathon::ValidateId(id).ok()) {
-    const auto list = session.AskMarathon<client::ProjectList>(
-        {.target = client::ProjectList::kPath + client::IdPath(id) + query});
-    if (list.ok() && !list->projects.empty() && list->projects[0].id == id)
-      return list->projects[0];
+    const auto list = session.AskMarathon<answers::ProjectList>(
+        {.target = answers::kProjectsPath + client::IdPath(id) + query});
+    if (list.ok() && !list->projects().empty() &&
+        list->projects()[0].id() == id)
+      return list->projects()[0];
     if (!list.ok() && !absl::IsNotFound(list.status()) &&
         client::HttpStatusOf(list.status()) != 403)
       return list.status();
@@ -200,8 +204,8 @@ absl::StatusOr<client::Project> FindProject(Session& session,
       "'; 'mesos projects' lists them, and 'mesos scale' starts an app"));
 }
 
-client::Project FindProjectInstead(Session& session, const std::string& word,
-                                   const absl::Status& error) {
+answers::Project FindProjectInstead(Session& session, const std::string& word,
+                                    const absl::Status& error) {
   if (absl::IsNotFound(error) && MayBeApp(word) &&
       session.FindMarathon() != nullptr) {
     const auto project = FindProject(session, word);
@@ -212,34 +216,35 @@ client::Project FindProjectInstead(Session& session, const std::string& word,
   session.FailWith(error);
 }
 
-void ShowProjectHistory(Session& session, const client::Project& project) {
+void ShowProjectHistory(Session& session, const answers::Project& project) {
   Table table({{"VERSION", Table::Align::kRight},
                {"TIME"},
                {"USER"},
                {"COMMIT"},
                {"STATE"},
                {"CHANGE"}});
-  for (const client::ProjectVersion& each : project.versions) {
-    const bool is_current = each.number == project.version;
-    table.Add({absl::StrCat(each.number), Printable(each.time),
-               Printable(each.user), Printable(each.commit.substr(0, 12)),
-               absl::StrCat(is_current ? "current" : "",
-                            is_current && each.interrupted ? ", " : "",
-                            each.interrupted ? "interrupted" : ""),
-               each.previous == 0 ? ""
-                                  : Printable(absl::StrCat(
-                                        "from ", each.previous, ": ",
-                                        absl::StrJoin(each.changed, ", ")))});
+  for (const answers::ProjectVersion& each : project.versions()) {
+    const bool is_current = each.version() == project.version();
+    table.Add(
+        {absl::StrCat(each.version()), Printable(each.time()),
+         Printable(each.user()), Printable(each.commit().substr(0, 12)),
+         absl::StrCat(is_current ? "current" : "",
+                      is_current && each.interrupted() ? ", " : "",
+                      each.interrupted() ? "interrupted" : ""),
+         each.previous() == 0
+             ? ""
+             : Printable(absl::StrCat("from ", each.previous(), ": ",
+                                      absl::StrJoin(each.changed(), ", ")))});
   }
-  session.Show(project.source, table.Lines());
+  session.Show(client::SourceOf(project), table.Lines());
 }
 
-void SwitchProject(Session& session, const client::Project& project,
+void SwitchProject(Session& session, const answers::Project& project,
                    const char* verb, const DeployOptions& options) {
   std::vector<std::string> paused_jobs;
-  for (const client::ProjectJob& job : project.jobs) {
-    if (job.stopped && verb == absl::string_view("stop"))
-      paused_jobs.push_back(job.name);
+  for (const answers::ProjectJob& job : project.jobs()) {
+    if (job.stopped() && verb == absl::string_view("stop"))
+      paused_jobs.push_back(job.name());
   }
   ExitWith(session,
            RunDeployment(session, RequestToSwitch(project, verb, options),

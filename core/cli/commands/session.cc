@@ -17,11 +17,14 @@
 #include "core/base/text/terminal.h"
 #include "core/base/version.h"
 #include "core/cli/commands/environment_with_network.h"
+#include "core/cli/commands/servers.h"
+#include "core/cli/commands/user_paths.h"
 #include "core/cli/setup/arguments.h"
 #include "core/cli/setup/help.h"
 #include "core/cli/setup/settings.h"
 #include "core/cli/zookeeper_masters.h"
 #include "core/hosts/endpoints.h"
+#include "core/hosts/files.h"
 #include "core/protocol/client/causes.h"
 #include "core/protocol/client/channel.h"
 #include "core/protocol/client/cluster.h"
@@ -51,7 +54,9 @@ absl::Status UpdateProfileMasters(Shell& shell, const std::string& path,
   }
   const std::string text =
       hosts::EndpointsText({masters.begin(), masters.end()}) + "\n";
-  return shell.StoreMasters(path, text);
+  if (ReadSecretFile(shell.host(), path).value_or("") == text)
+    return absl::OkStatus();
+  return shell.host().ReplaceFile(path, text, 0644);
 }
 
 void NoteEndOfToken(Session& session, const StatusReport* leader) {
@@ -150,13 +155,13 @@ void Session::LoadFlags(std::vector<std::string> flags,
     Exit(kOk);
   }
   if (flags_.version_requested()) {
-    Write(Shell::kStdout, flags_.VersionText());
+    Write(io::kStdout, flags_.VersionText());
     Exit(kOk);
   }
 }
 
 void Session::Connect() {
-  const absl::Status found = shell_.FindServers(profile_, servers_);
+  const absl::Status found = FindServers(shell_, profile_, servers_);
   if (!found.ok()) FailWith(found);
   const absl::StatusOr<std::string> authorization =
       shell_.Authorization(credential_);
@@ -199,7 +204,10 @@ void Session::UseTunnels() {
 }
 
 io::Environment* Session::NewEnvironment(bool force_tls) {
-  const auto environment = shell_.NewEnvironment(force_tls);
+  // The address that the user has named for tunnels may lead to any master.
+  const auto environment = shell_.NewEnvironment(
+      force_tls,
+      servers_.route == Servers::Route::kTunnel ? hosts::kNameOfAnyMaster : "");
   if (!environment.ok()) FailUsage(environment.status().message());
   return *environment;
 }
@@ -512,20 +520,19 @@ void Session::Sleep(io::Duration time) {
 }
 
 void Session::Write(int fd, absl::string_view bytes) {
-  constexpr int kBrokenPipe = 128 + 13;  // As if SIGPIPE had ended the process.
   EraseLiveProgress();
-  const absl::Status written = shell_.Write(fd, bytes);
+  const absl::Status written = terminal().Write(fd, bytes);
   if (written.ok()) return;
   // The reader, such as `head`, has seen enough.
   if (absl::IsCancelled(written)) Exit(kBrokenPipe);
   Note(absl::StrCat(
       "cannot write to standard ",
-      fd == Shell::kStdout ? "output: " : "error: ", written.message()));
+      fd == io::kStdout ? "output: " : "error: ", written.message()));
   Exit(error_code_);
 }
 
 void Session::Print(absl::string_view line) {
-  Write(Shell::kStdout, absl::StrCat(line, "\n"));
+  Write(io::kStdout, absl::StrCat(line, "\n"));
 }
 
 void Session::Print(const std::vector<std::string>& lines) {
@@ -552,7 +559,7 @@ void Session::LiveProgress(absl::string_view text) {
 void Session::EraseLiveProgress() {
   if (live_rows_ == 0) return;
   // The write that follows meets any error again.
-  shell_
+  terminal()
       .Write(progress_fd(),
              absl::StrCat("\033[", std::exchange(live_rows_, 0), "F\033[J"))
       .IgnoreError();
@@ -561,7 +568,8 @@ void Session::EraseLiveProgress() {
 void Session::Note(absl::string_view line) {
   EraseLiveProgress();
   // There is no other place to report this error.
-  shell_.Write(Shell::kStderr, absl::StrCat("mesos: ", line, "\n"))
+  terminal()
+      .Write(io::kStderr, absl::StrCat("mesos: ", line, "\n"))
       .IgnoreError();
 }
 
@@ -569,7 +577,7 @@ void Session::Show(const json::Value& answer,
                    const std::vector<std::string>& lines) {
   if (json_) return Print(json::ToText(answer));
   for (const std::string& line : lines)
-    Write(Shell::kStdout, Fitted(Shell::kStdout, line));
+    Write(io::kStdout, Fitted(io::kStdout, line));
 }
 
 void Session::Exit(int code) {

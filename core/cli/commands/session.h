@@ -51,6 +51,7 @@ class Session {
     kUsageError = 2,
     kFailed = 3,  // The cluster is degraded, or a change did not succeed.
     kDown = 4,
+    kBrokenPipe = 128 + 13,  // As if SIGPIPE had ended the process.
   };
 
   struct Syntax {
@@ -127,17 +128,18 @@ class Session {
   // Parses the answer of Master().
   absl::StatusOr<json::Value> MasterJson(const http::Request& request);
 
-  // These decode the answer as one of the structs of core/protocol/client.
+  // These decode the answer as a struct of core/protocol/client, or a message
+  // of core/protocol/answers.
   template <typename T>
-  absl::StatusOr<client::Answer<T>> AskMaster(const http::Request& request) {
+  absl::StatusOr<client::Decoded<T>> AskMaster(const http::Request& request) {
     return client::DecodeText<T>(Master(request));
   }
   template <typename T>
-  absl::StatusOr<client::Answer<T>> AskMarathon(const http::Request& request) {
+  absl::StatusOr<client::Decoded<T>> AskMarathon(const http::Request& request) {
     return client::Decode<T>(Marathon(request));
   }
   template <typename T>
-  absl::StatusOr<client::Answer<T>> AskChronos(const http::Request& request) {
+  absl::StatusOr<client::Decoded<T>> AskChronos(const http::Request& request) {
     return client::Decode<T>(Chronos(request));
   }
 
@@ -190,6 +192,8 @@ class Session {
   io::Environment& EnvironmentOf(const Client& client);
   io::Clock& clock() { return shell_.clock(); }
   Shell& shell() { return shell_; }
+  io::LocalHost& host() { return shell_.host(); }
+  io::Terminal& terminal() { return shell_.terminal(); }
 
   // Calls `start(done)`, and runs the loop until `done` receives a T.
   template <typename T, typename Start>
@@ -211,7 +215,7 @@ class Session {
   void Progress(absl::string_view line);
   // Whether a person reads standard output, or the progress. Show and Progress
   // then fit their lines into the terminal, and into 100 columns.
-  bool ShowsToPerson() { return !json_ && shell_.Columns(Shell::kStdout) > 0; }
+  bool ShowsToPerson() { return !json_ && shell_.Columns(io::kStdout) > 0; }
   bool HasLiveProgress() { return shell_.Columns(progress_fd()) > 0; }
   // Progress that the next output replaces. Needs HasLiveProgress.
   void LiveProgress(absl::string_view text);
@@ -253,7 +257,7 @@ class Session {
   };
 
   int progress_fd() const {
-    return json_ || output_is_reserved_ ? Shell::kStderr : Shell::kStdout;
+    return json_ || output_is_reserved_ ? io::kStderr : io::kStdout;
   }
   std::string Fitted(int fd, absl::string_view text);
   void EraseLiveProgress();

@@ -16,17 +16,27 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "core/coordination/election/election.h"
 #include "core/definitions/compose/project.h"
+#include "core/hosts/joiner.h"
 #include "core/protocol/volumes/archive.h"
 #include "io/environment.h"
+#include "io/local_host.h"
+#include "io/terminal.h"
 
+namespace quorate::auth {
+class Cipher;
+}
 namespace quorate::cli::compose {
 struct Build;
 class BuildSources;
 }  // namespace quorate::cli::compose
 
 namespace quorate::cli::commands {
+
+class BackupHost;
+class HostTools;
 
 // Each is empty if nothing names the server.
 struct Servers {
@@ -92,16 +102,20 @@ struct ExportedImage {
 
 class Shell {
  public:
-  static constexpr int kStdout = 1;
-  static constexpr int kStderr = 2;
-
   virtual ~Shell() = default;
 
   // ---- The process ----
 
   // Called once the command line has been accepted.
   virtual void StartLogging() {}
+  // For a command that runs as a daemon. Others log only errors.
+  virtual void LogProgress() {}
   virtual io::Clock& clock() = 0;
+  virtual io::LocalHost& host() = 0;
+  virtual HostTools& tools() = 0;
+  // For a simulated cluster that `mesos init` has not founded, and whose hosts
+  // therefore have neither keys nor restic.
+  virtual std::shared_ptr<BackupHost> OtherBackupHost() { return nullptr; }
   // The simulator ends a command by unwinding its stack from one of these two,
   // so neither a callback nor a destructor may call them.
   virtual void RunLoopUntil(const std::function<bool()>& done) = 0;
@@ -112,17 +126,17 @@ class Shell {
 
   // ---- The terminal and the user's files ----
 
-  // Returns Cancelled if the reader has gone.
-  virtual absl::Status Write(int fd, absl::string_view bytes) = 0;
-  // Reads a line without showing it, if standard input is a terminal.
-  virtual std::optional<std::string> PromptForSecret() = 0;
-  virtual bool IsInteractive() { return false; }
+  virtual io::Terminal& terminal() = 0;
+  // Reads a line of standard input, which a terminal does not show.
+  std::string ReadSecret() { return terminal().ReadHiddenLine("Secret: "); }
+  // The same, but only from a terminal.
+  std::optional<std::string> PromptForSecret();
+  bool IsInteractive();
   // The width of the terminal at `fd`, or 0 if a program may read that output.
-  virtual size_t Columns(int /*fd*/) { return 0; }
+  size_t Columns(int fd);
   // Asks a question that takes yes or no, if a user is at the terminal.
-  virtual std::optional<bool> Confirm(absl::string_view /*question*/) {
-    return std::nullopt;
-  }
+  std::optional<bool> Confirm(absl::string_view question);
+  virtual absl::TimeZone TimeZone() = 0;
   virtual const UserFiles& files() = 0;
   // Returns the variables and the working directory, and no files yet.
   virtual absl::StatusOr<compose::LoadOptions> LoadOptions() = 0;
@@ -149,19 +163,35 @@ class Shell {
   // Asks the Git server whether the branch still has the commit.
   virtual absl::StatusOr<bool> IsCommitOnBranch() { return true; }
 
+  // ---- Cryptography ----
+
+  virtual const hosts::Pki& pki() = 0;
+  virtual const auth::Cipher& cipher() = 0;
+  // `plain` outlives the result and its networks. A certificate with
+  // `other_server_name` is also good for any address.
+  virtual hosts::Trust Trust(io::Network& plain,
+                             const std::string& other_server_name) = 0;
+  // These are paths. Only `authority` is required.
+  struct TlsFiles {
+    std::string authority;
+    std::string certificate = {};
+    std::string key = {};
+  };
+  // It ignores the user's variables. Without `files`, it has no TLS.
+  virtual std::unique_ptr<io::Environment> NewTlsEnvironment(
+      const std::optional<TlsFiles>& files) = 0;
+
   // ---- The way to the cluster ----
 
-  // Completes `servers`, which holds the values of the flags.
-  virtual absl::Status FindServers(const std::optional<std::string>& profile,
-                                   Servers& servers) = 0;
-  // Replaces the file in which a profile lists the masters.
-  virtual absl::Status StoreMasters(const std::string& path,
-                                    const std::string& text) = 0;
   // Returns the Authorization header for --credential, which may be empty.
   virtual absl::StatusOr<std::string> Authorization(
-      const std::optional<std::string>& credential) = 0;
-  // The result lives as long as this object.
-  virtual absl::StatusOr<io::Environment*> NewEnvironment(bool force_tls) = 0;
+      const std::optional<std::string>& credential);
+  // Whether the user's variables turn TLS on.
+  virtual absl::StatusOr<bool> IsTlsConfigured() = 0;
+  // Has the TLS settings of those variables, and lives as long as this object.
+  // `other_server_name` is as for Trust.
+  virtual absl::StatusOr<io::Environment*> NewEnvironment(
+      bool force_tls, const std::string& other_server_name) = 0;
   // Returns a TLS layer above `plain`, or null in a world without TLS.
   virtual absl::StatusOr<std::unique_ptr<io::Network>> NewTls(
       io::Network& /*plain*/) {

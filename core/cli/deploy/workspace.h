@@ -60,6 +60,15 @@ class Workspace {
       std::function<void(bool succeeded)> done) = 0;
 };
 
+// For the workspace of a real follower.
+struct GitWorkspaceOptions {
+  std::string home;                      // An absolute path without links.
+  std::string program;                   // The path of `mesos`.
+  std::vector<std::string> environment;  // For that program.
+  std::string credentials;
+  bool is_confined = false;
+};
+
 }  // namespace quorate::cli::follow
 
 #endif  // QUORATE_CORE_CLI_DEPLOY_WORKSPACE_H_

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/json/value.h"
 #include "core/coordination/election/master_url.h"
+#include "core/flags/mesos/mesos_flags.h"
 #include "core/protocol/api/mesos.pb.h"
 #include "core/resources/attributes.h"
 #include "core/resources/domain.h"
@@ -21,7 +22,6 @@
 #include "core/resources/roles.h"
 #include "io/status_macros.h"
 #include "prod/containers/cgroups/host_reserve.h"
-#include "prod/options/mesos_flags.h"
 #include "prod/platform/system/linux_system.h"
 
 namespace quorate::options {
@@ -272,7 +272,7 @@ void AgentFlags::AddTo(flags::FlagSet* flags) {
   AddSandboxFlags(this, flags);
   flags->AddConfigFlags();
   security.AddTo(flags);
-  AddMesosFlags(MesosProgram::kAgent, flags);
+  flags::AddMesosFlags(flags::MesosProgram::kAgent, flags);
 }
 
 absl::StatusOr<Machine> InspectMachine(const std::string& work_dir) {

@@ -11,9 +11,9 @@
 #include "absl/strings/str_join.h"
 #include "core/agent/containerizer/privileges.h"
 #include "core/agent/containerizer/requirements.h"
+#include "core/agent/isolators/isolators.h"
 #include "core/base/json/value.h"
 #include "io/status_macros.h"
-#include "prod/cmd/agent/isolators.h"
 
 namespace quorate::options {
 namespace {
@@ -107,7 +107,7 @@ void AddCgroupFlags(IsolationFlags* values, flags::FlagSet* flags) {
 
 void LogIsolation(const IsolationOptions& options,
                   const io::IsolationSupport& support, bool has_cgroups) {
-  const std::vector<std::string> enabled = IsolatorsIn(options);
+  const std::vector<std::string> enabled = agent::IsolatorsIn(options);
   LOG(INFO) << "containers are tracked by "
             << (has_cgroups ? "cgroups" : "process trees") << "; isolators: "
             << (enabled.empty() ? "none" : absl::StrJoin(enabled, ", "));
@@ -138,7 +138,7 @@ void IsolationFlags::AddTo(flags::FlagSet* flags) {
             "linux/capabilities, linux/nnp. 'auto' stands for disk/du and the "
             "cgroups isolators that work on this machine. The default only "
             "measures usage.")
-      .Check(CheckIsolation);
+      .Check(agent::CheckIsolatorList);
   AddCgroupFlags(this, flags);
   flags->Add(&no_new_privileges, "no_new_privileges",
              "Whether to add linux/nnp to --isolation, so that a task gains "
@@ -180,7 +180,7 @@ absl::StatusOr<prod::ContainerOptions> IsolationFlags::ToContainerOptions(
   options.owner = std::move(owner);
   if (launcher == "posix") return options;
   IsolationOptions wanted;
-  RETURN_IF_ERROR(ParseIsolation(
+  RETURN_IF_ERROR(agent::ParseIsolation(
       isolation, {.cpu = true, .memory = true, .pids = true}, &wanted));
   options.cgroups = {.root = cgroups_root,
                      .need_limits = docker_containerizer || wanted.cpu ||
@@ -192,7 +192,7 @@ absl::StatusOr<prod::ContainerOptions> IsolationFlags::ToContainerOptions(
 absl::StatusOr<IsolationOptions> IsolationFlags::ToIsolationOptions(
     const io::IsolationSupport& support, bool has_cgroups) const {
   IsolationOptions options;
-  absl::Status status = ParseIsolation(isolation, support, &options);
+  absl::Status status = agent::ParseIsolation(isolation, support, &options);
   if (status.ok()) status = agent::CheckSupported(options, support);
   if (!status.ok()) return status;
   options.no_new_privileges |= no_new_privileges;
@@ -212,7 +212,7 @@ absl::StatusOr<IsolationOptions> IsolationFlags::ToIsolationOptions(
     if (!text->has_value()) continue;
     ASSIGN_OR_RETURN(*mask, ParseCapabilities(**text));
   }
-  RETURN_IF_ERROR(CheckNeededIsolators(isolation, options));
+  RETURN_IF_ERROR(agent::CheckNeededIsolators(isolation, options));
   if ((options.effective_capabilities.value_or(0) &
        ~options.bounding_capabilities.value_or(UINT64_MAX)) != 0) {
     return absl::InvalidArgumentError(
@@ -230,7 +230,7 @@ absl::StatusOr<IsolationOptions> IsolationFlags::Resolve(
   const io::IsolationSupport support = backend.Support();
   auto options = ToIsolationOptions(support, backend.has_cgroups());
   if (options.ok()) LogIsolation(*options, support, backend.has_cgroups());
-  LOG_IF(WARNING, ListsIsolator(isolation, "linux/seccomp"))
+  LOG_IF(WARNING, agent::ListsIsolator(isolation, "linux/seccomp"))
       << "linux/seccomp filters only containers that have an image; other "
       << "tasks run without a seccomp profile";
   return options;

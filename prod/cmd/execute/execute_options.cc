@@ -5,11 +5,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/flags/mesos/mesos_flags.h"
 #include "core/resources/resource_flag.h"
+#include "core/security/client_login/client_login.h"
 #include "io/status_macros.h"
 #include "prod/options/common.h"
-#include "prod/options/mesos_flags.h"
 #include "prod/platform/security/secret_files.h"
+#include "prod/program.h"
 
 namespace quorate::options {
 namespace {
@@ -113,7 +115,8 @@ absl::Status SetCredential(const ExecuteFlags& values,
     return absl::InvalidArgumentError("--secret needs --principal");
   }
   if (values.secret || !values.credential) return absl::OkStatus();
-  const auto credential = prod::ClientCredential(values.credential);
+  const auto credential = auth::ClientCredential(
+      {values.credential, prod::EnvironmentVariables(), prod::ReadSecretFile});
   if (!credential.ok() || !*credential) return credential.status();
   if (!values.principal) options->principal = (*credential)->principal;
   options->secret = (*credential)->secret;
@@ -192,7 +195,7 @@ void ExecuteFlags::AddTo(flags::FlagSet* flags) {
   flags->Add(&zk_session_timeout, "zk_session_timeout",
              "The ZooKeeper session timeout.");
   AddCredentialFlags(this, flags);
-  AddMesosFlags(MesosProgram::kExecute, flags);
+  flags::AddMesosFlags(flags::MesosProgram::kExecute, flags);
 }
 
 absl::StatusOr<scheduler::ExecuteOptions> ToExecuteOptions(

@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/coordination/election/master_names.h"
+#include "core/flags/mesos/mesos_flags.h"
 #include "core/hosts/files.h"
 #include "core/log/log_node.h"
 #include "core/master/hosts/join_settings.h"
@@ -16,7 +17,6 @@
 #include "core/master/offers/whitelist.h"
 #include "core/network/addresses/addresses.h"
 #include "io/status_macros.h"
-#include "prod/options/mesos_flags.h"
 #include "prod/platform/disk/disk.h"
 #include "prod/platform/disk/memory_disk.h"
 #include "prod/platform/security/certificates.h"
@@ -242,7 +242,7 @@ void MasterFlags::AddTo(flags::FlagSet* flags) {
   flags->AddConfigFlags();
   offers.AddTo(flags);
   security.AddTo(flags);
-  AddMesosFlags(MesosProgram::kMaster, flags);
+  flags::AddMesosFlags(flags::MesosProgram::kMaster, flags);
   AddNetworkFlags(&network, flags);
 }
 

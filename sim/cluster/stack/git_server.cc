@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "absl/strings/substitute.h"
-#include "core/cli/commands/deploy_command.h"
 #include "core/cli/commands/follow_command.h"
+#include "core/cli/commands/instances/volume_stream_command.h"
 #include "core/protocol/wire/followers.h"
 
 namespace quorate::sim::stack {
@@ -63,7 +63,7 @@ class GitServer::Follower final : public Program,
 
   std::unique_ptr<io::Job> Deploy(const Deployment& deployment, Output output,
                                   std::function<void(bool)> done) override {
-    BackgroundCommand command = {.main = cli::commands::Deploy,
+    BackgroundCommand command = {.main = cli::commands::DeployWithImports,
                                  .arguments = deployment.flags,
                                  .login = login_,
                                  .on_output = std::move(output),

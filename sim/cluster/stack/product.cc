@@ -335,15 +335,15 @@ Product::Product(World& world, const Plan& plan)
   chronos.AwaitLeader();
 }
 
-cli::commands::Servers Product::Profile() {
+cli::Variables Product::Profile() {
   const election::ZooKeeperUrl url = cluster.zookeeper_url();
-  return {.master = has_zookeeper()
-                        ? absl::StrCat("zk://", absl::StrJoin(url.servers, ","),
-                                       url.path)
-                        : hosts::EndpointsText(cluster.master_endpoints()),
-          .marathon = hosts::EndpointsText(AddressesOf(marathon)),
-          .chronos = hosts::EndpointsText(AddressesOf(chronos)),
-          .chosen = true};
+  return {
+      {"MESOS_MASTER",
+       has_zookeeper()
+           ? absl::StrCat("zk://", absl::StrJoin(url.servers, ","), url.path)
+           : hosts::EndpointsText(cluster.master_endpoints())},
+      {"MESOS_MARATHON", hosts::EndpointsText(AddressesOf(marathon))},
+      {"MESOS_CHRONOS", hosts::EndpointsText(AddressesOf(chronos))}};
 }
 
 }  // namespace quorate::sim::stack

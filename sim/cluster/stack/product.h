@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "core/cli/setup/settings.h"
 #include "sim/cluster.h"
 #include "sim/cluster/frameworks/framework_host_group.h"
 #include "sim/cluster/network/dns_node.h"
@@ -53,7 +54,7 @@ struct Product {
   // Returns when the agents are registered and both frameworks have a leader.
   Product(World& world, const Plan& plan);
 
-  cli::commands::Servers Profile();
+  cli::Variables Profile();
   bool has_zookeeper() const { return !cluster.zookeepers().empty(); }
 
   Remote remote;

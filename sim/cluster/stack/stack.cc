@@ -21,7 +21,7 @@ Stack::Stack(World& world, const Plan& plan)
       shop(plan),
       mesos(
           world, product.cluster.network(),
-          {.servers = product.Profile(),
+          {.variables = product.Profile(),
            .last_progress = [this] { return instances.last_change(); },
            .record = [this](const std::string& line) { transcript.Add(line); },
            .ensemble = &product.cluster.zookeeper()}) {

@@ -127,50 +127,6 @@ bool Look(Model& m) {
   return true;
 }
 
-// Each process has printed the number of its release.
-bool ReadOutput(Model& m) {
-  const Instance* const process = m.AnyProcess();
-  if (process == nullptr || !m.is_authorized()) return false;
-  Project& project = m.ProjectOf(process->app);
-  const auto [line, has_output] = m.OneOf<std::pair<std::string, bool>>(
-      {{"logs", true},
-       {"logs --tail=1", true},
-       {"logs --tail=0", false},
-       {"logs --follow", true},
-       {"logs --since=0", true},
-       {"logs --since=9000000000000", false},
-       {absl::StrCat("logs --search=", process->revision), true},
-       {"logs --search=absent", false},
-       {"stats", true},
-       {"stats --seconds=600", true}});
-  const bool may_lack_output =
-      line.starts_with("logs") && m.programs.Of(*process).may_lack_output;
-  const Exit exit = m.Run(
-      line + " " +
-          (project.is_group || m.Chance(70) ? process->app : project.name),
-      FactsOf(m, project) | FactsOfJobs(m) |
-          // A follower waits for each task's agent.
-          If(m.stack.faults.lasting() && line.ends_with("follow"), kNeedsLost) |
-          If(project.open_commands > 0 || !m.IsInTouch(*process->host),
-             kMissing));
-  if (!exit.status.ok() || !project.steady.contains(NameOf(process->app)) ||
-      (has_output && may_lack_output) || process->started > exit.began - 2s ||
-      !m.IsInTouch(*process->host))
-    return true;
-  const std::string expected =
-      absl::StrCat(process->Variable("MESOS_TASK_ID"), " ",
-                   line.starts_with("logs")
-                       ? process->revision
-                       : std::ranges::count(m.programs.Live(process->app),
-                                            process->host, &Instance::host),
-                   "\n");
-  m.checks.WhenCalm("the logs and the usage of a process can be read",
-                    exit.began,
-                    absl::StrContains(exit.output, expected) == has_output,
-                    exit.command, ": ", expected, exit.output);
-  return true;
-}
-
 }  // namespace
 
 void DoubtEntry(Model& m, const std::string& name) {
@@ -197,7 +153,8 @@ void CheckEntries(Model& m) {
 std::vector<Step> AdminSteps() {
   return {{"step-entry", 4, AddOrRemoveEntry},
           {"step-look", 5, Look},
-          {"step-logs", 4, ReadOutput}};
+          {"step-logs", 4,
+           [](Model& m) { return ReadFromProcess(m, /*cuts_power=*/false); }}};
 }
 
 }  // namespace quorate::sim::stack::model

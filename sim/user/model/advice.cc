@@ -53,13 +53,16 @@ bool PlanAsAdvised(Model& m, const std::string& line) {
   return RunAsAdvised(m, line + " --dry-run");
 }
 
-// The simulator lacks this command, which reads from the task's agent.
+// No message can know that a task has left no output, as after a power cut.
 bool ReadOutputAsAdvised(Model& m, const std::string& line) {
-  return std::ranges::none_of(
-      m.stack.instances.history(), [&](const Instance& each) {
-        return m.stack.faults.IsLost(*each.host) && !each.host->has_power() &&
-               each.Variable("MESOS_TASK_ID") == SubjectOfAdvice(line);
-      });
+  return RunAsAdvised(m, line) ||
+         std::ranges::none_of(
+             m.stack.instances.history(), [&](const Instance& each) {
+               return each.Variable("MESOS_TASK_ID") == SubjectOfAdvice(line) &&
+                      ((m.stack.faults.IsLost(*each.host) &&
+                        !each.host->has_power()) ||
+                       !each.ReadOnHost(each.spec.stdout_path).empty());
+             });
 }
 
 bool RestoreAsAdvised(Model& m, const std::string& line) {
@@ -134,7 +137,7 @@ constexpr struct WayToFollow {
     // The next checkpoint promotes, sets missing secrets and reactivates hosts.
     // It also brings the lost host back, so the user does not give that up.
     {"promote /*|secret set *|drain *|leave*", LeaveAdvice},
-    // The simulator lacks these commands.
+    // These need the hosts of `mesos init`, or files of the user.
     {"backup --schedule|cp *|help *|hosts|https*|init|join|keys|label "
      "*|recover|"
      "migrate *|reinitialize|security *|settings*|version",

@@ -360,7 +360,9 @@ std::vector<Step> FaultSteps() {
       {"step-vanish", 1, Vanish},
       {"step-break-transfer", 3, BreakTransfers},
       {"step-break-reload", 1, BreakReloads},
-      {"step-refused-alerts", 1, RefuseAlerts}};
+      {"step-refused-alerts", 1, RefuseAlerts},
+      {"step-power-off-in-read", 3,
+       [](Model& m) { return ReadFromProcess(m, /*cuts_power=*/true); }}};
 }
 
 }  // namespace quorate::sim::stack::model

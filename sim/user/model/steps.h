@@ -67,6 +67,10 @@ bool PromoteCanaries(Model& m, Project& project);
 // If `is_agent_sound`, the process must return although the cluster is not
 // calm.
 bool CrashAnyProcess(Model& m, bool is_agent_sound);
+// Runs `mesos logs`, `ps` or `stats` for a drawn process, and checks the
+// result. With `cuts_power`, the host of that process loses its power
+// meanwhile.
+bool ReadFromProcess(Model& m, bool cuts_power);
 // Restores a drawn backup or kept copy, and returns to a drawn version.
 void RedeemData(Model& m);
 void RedeemVersion(Model& m);

@@ -14,33 +14,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/crypto/secret.h"
-#include "core/cli/commands/account_commands.h"
-#include "core/cli/commands/alerts_command.h"
-#include "core/cli/commands/balancer_command.h"
-#include "core/cli/commands/change_commands.h"
 #include "core/cli/commands/cluster_commands.h"
-#include "core/cli/commands/deploy_command.h"
-#include "core/cli/commands/down_command.h"
-#include "core/cli/commands/drain_command.h"
-#include "core/cli/commands/follow_command.h"
-#include "core/cli/commands/names.h"
-#include "core/cli/commands/operations_command.h"
-#include "core/cli/commands/project_commands.h"
-#include "core/cli/commands/promote_command.h"
-#include "core/cli/commands/ps_command.h"
-#include "core/cli/commands/rebalance_command.h"
-#include "core/cli/commands/replica_commands.h"
-#include "core/cli/commands/secret_command.h"
-#include "core/cli/commands/status_commands.h"
-#include "core/cli/commands/view_commands.h"
-#include "core/cli/commands/volume_command.h"
-#include "core/coordination/election/master_url.h"
+#include "core/cli/table/command_table.h"
 #include "core/definitions/compose/builders.h"
 #include "core/definitions/compose/translate.h"
-#include "core/hosts/endpoints.h"
 #include "io/status_macros.h"
 #include "sim/user/shell/fiber.h"
-#include "sim/user/shell/readers.h"
+#include "sim/user/shell/simulated_shell.h"
+#include "sim/user/shell/terminal_files.h"
+#include "sim/user/terminal/scripted_terminal.h"
 
 namespace quorate::sim::stack {
 namespace {
@@ -48,58 +30,10 @@ namespace {
 namespace commands = cli::commands;
 using commands::Session;
 
-constexpr int kInterrupted = 128 + 2;  // As if SIGINT had ended the process.
-
-// Thrown to end a command.
-struct Exited {
-  int code;
-};
-
-void Dispatch(Terminal* terminal, const std::string& name, Session& session) {
-  if (name == "backup") return terminal->backups.Run(session);
-  const std::map<std::string, void (*)(Session&)> all = {
-      {"agents", commands::ShowAgents},
-      {"apps", commands::ShowApps},
-      {"names", commands::ListNames},
-      {"ps", commands::ShowContainers},
-      {"projects", commands::ShowProjects},
-      {"tasks", commands::ShowTasks},
-      {"delete", commands::Delete},
-      {"deploy", commands::Deploy},
-      {"down", commands::TakeProjectDown},
-      {"drain", commands::Drain},
-      {"follow", commands::FollowRepository},
-      {"logs", ReadLogs},
-      {"stats", ReadUsage},
-      {"maintain", commands::Maintain},
-      {"operations", commands::ManageOperations},
-      {"promote", commands::Promote},
-      {"quorum", commands::ShowQuorum},
-      {"replace", commands::ReplaceReplica},
-      {"replicas", commands::ShowReplicas},
-      {"rebalance", commands::Rebalance},
-      {"registry", commands::RunRegistryCommand},
-      {"restart", commands::Restart},
-      {"rollback", commands::Rollback},
-      {"run", commands::RunJob},
-      {"scale", commands::Scale},
-      {"secret", commands::RunSecretCommand},
-      {"show", commands::ShowWorkload},
-      {"start", commands::StartProject},
-      {"files", commands::ShowProjectFiles},
-      {"history", commands::ShowHistory},
-      {"jobs", commands::ShowJobs},
-      {"status", commands::ShowStatus},
-      {"alerts", commands::RunAlertsCommand},
-      {"balancer", commands::RunBalancerCommand},
-      {"stop", commands::Stop},
-      {"team", commands::RunTeamCommand},
-      {"why", commands::Why},
-      {"user", commands::RunUserCommand},
-      {"volume", commands::RunVolumeCommand}};
-  if (!all.contains(name))
-    session.FailUsage("add this command to the terminal");
-  all.at(name)(session);
+// A user who only answers questions has redirected the other two streams.
+std::set<int> StreamsOnTerminal(const RunOptions& options) {
+  if (options.has_terminal) return {io::kStdin, io::kStdout, io::kStderr};
+  return options.answer ? std::set{io::kStderr} : std::set<int>();
 }
 
 // A write is sent only once, so a read first finds a server that answers.
@@ -109,49 +43,6 @@ Terminal::Answer Send(Session& session, Session::Client& client,
     session.Send(client, {.target = "/quorate/rights"}).IgnoreError();
   return session.Send(client, request);
 }
-
-class TerminalFiles final : public commands::UserFiles {
- public:
-  TerminalFiles(const cli::compose::Files& files, std::string input)
-      : files_(files), input_(std::move(input)) {}
-
-  Kind KindOf(const std::string& path) const override {
-    return files_.KindOf(path);
-  }
-  absl::StatusOr<std::string> Read(const std::string& path) const override {
-    return files_.Read(path);
-  }
-  std::vector<Access> AccessOf(const std::string& path) const override {
-    return files_.AccessOf(path);
-  }
-  absl::StatusOr<std::string> ReadUpTo(const std::optional<std::string>& path,
-                                       size_t limit) const override {
-    const absl::StatusOr<std::string> bytes = path ? Read(*path) : input_;
-    RETURN_IF_ERROR(bytes.status());
-    return bytes->substr(0, limit);
-  }
-  bool IsRegularFile(const std::string& path) const override {
-    return KindOf(path) == Kind::kFile;
-  }
-  absl::StatusOr<std::vector<std::string>> List(
-      const std::string&) const override {
-    return absl::UnimplementedError(
-        "the simulated terminal lists no directory");
-  }
-  absl::StatusOr<volumes::Archive> Pack(
-      const std::string& path) const override {
-    const absl::StatusOr<std::string> bytes = Read(path);
-    RETURN_IF_ERROR(bytes.status());
-    return volumes::Archive{{"", {.data = *bytes}}};
-  }
-  std::string RealPrefix(const std::string& path) const override {
-    return KindOf(path) == Kind::kMissing ? "" : path + "/";
-  }
-
- private:
-  const cli::compose::Files& files_;
-  const std::string input_;
-};
 
 class TerminalSources final : public cli::compose::MemorySources {
  public:
@@ -170,22 +61,31 @@ class TerminalSources final : public cli::compose::MemorySources {
 }  // namespace
 
 // The shell of one command.
-class Terminal::Invocation : public commands::Shell {
+class Terminal::Invocation : public SimulatedShell {
  public:
   Invocation(Terminal& terminal, RunOptions options)
-      : terminal_(terminal),
+      : SimulatedShell(terminal.host_.process()),
+        terminal_(terminal),
         options_(std::move(options)),
         files_(terminal.files, options_.input),
-        exit_{.began = terminal.world_.now()} {}
+        exit_{.began = terminal.world_.now()} {
+    if (options_.answer) streams_.set_answer(*options_.answer ? "y\n" : "n\n");
+  }
 
-  stack::Exit Run(const std::string& name, std::vector<std::string> arguments,
-                  const std::function<void(Session&)>& command) {
-    try {
-      Session session(*this, name, std::move(arguments));
-      command(session);
-    } catch (const Exited& exited) {
-      exit_.code = exited.code;
-    }
+  // Runs `main` in a session that is in no row of the table.
+  stack::Exit Run(std::vector<std::string> arguments,
+                  const std::function<void(Session&)>& main) {
+    return Run([&] {
+      Session session(*this, "", std::move(arguments));
+      main(session);
+    });
+  }
+
+  stack::Exit Run(const std::function<void()>& command) {
+    for (const auto& [name, value] : Variables())
+      host().SetVariable(name, value);
+    streams_.Type(options_.input);
+    exit_.code = StatusOf(command);
     if (exit_.code == kInterrupted) {
       exit_.message = "it is interrupted after: " + exit_.message;
       exit_.status = absl::DeadlineExceededError(exit_.message);
@@ -195,7 +95,6 @@ class Terminal::Invocation : public commands::Shell {
     return exit_;
   }
 
-  io::Clock& clock() override { return terminal_.host_.process().clock(); }
   void RunLoopUntil(const std::function<bool()>& done) override {
     World& world = terminal_.world_;
     if (std::exchange(has_printed_, false)) {
@@ -209,41 +108,27 @@ class Terminal::Invocation : public commands::Shell {
                    std::max({attended_since_, uptime_began_,
                              terminal_.options_.last_progress()}) +
                        kWaitLimit);
-      if (world.failure() || world.now() >= deadline) Exit(kInterrupted);
-      world.RunUntil(done, deadline - world.now());
+      if (world.failure()) Exit(kInterrupted);
+      if (world.now() < deadline) {
+        world.RunUntil(done, deadline - world.now());
+        continue;
+      }
+      // A command that handles the signal gets the time to clean up, once.
+      if (std::exchange(was_interrupted_, true) ||
+          !streams_.Raise(io::Terminal::Signal::kInterrupt))
+        Exit(kInterrupted);
+      attended_since_ = world.now();
     }
   }
   void OnCauses(const std::set<std::string>& codes) override {
     exit_.codes = codes;
   }
-  void Exit(int code) override { throw Exited{code}; }
 
-  absl::Status Write(int, absl::string_view bytes) override {
-    absl::StrAppend(&exit_.output, bytes);
-    exit_.message = std::string(absl::StripTrailingAsciiWhitespace(bytes));
-    LOG(INFO) << "terminal: " << exit_.message;
-    options_.on_output(bytes);
-    has_printed_ = true;
-    // An instance that has opened its ports has made progress too.
-    if (absl::StrContains(bytes, "not yet up for"))
-      uptime_began_ = terminal_.world_.now();
-    terminal_.on_step();
-    return absl::OkStatus();
+  io::Terminal& terminal() override { return streams_; }
+  std::shared_ptr<commands::BackupHost> OtherBackupHost() override {
+    return terminal_.backups.NewHost();
   }
-  std::optional<bool> Confirm(absl::string_view) override {
-    return options_.answer;
-  }
-  std::optional<std::string> PromptForSecret() override { return std::nullopt; }
   const commands::UserFiles& files() override { return files_; }
-  absl::StatusOr<cli::compose::LoadOptions> LoadOptions() override {
-    return cli::compose::LoadOptions();
-  }
-  std::string HostName() override { return "laptop"; }
-  absl::StatusOr<std::string> BuildAndPush(
-      const std::string&, const std::string&,
-      const cli::compose::Build&) override {
-    return absl::NotFoundError("the simulated terminal has no registry");
-  }
   std::shared_ptr<cli::compose::BuildSources> NewBuildSources() override {
     if (!terminal_.reuses_images) return nullptr;
     return std::make_shared<TerminalSources>(terminal_);
@@ -275,46 +160,42 @@ class Terminal::Invocation : public commands::Shell {
         }};
   }
 
-  absl::Status FindServers(const std::optional<std::string>&,
-                           commands::Servers& servers) override {
-    const std::string named = servers.master;  // From --master.
-    servers = terminal_.options_.servers;
-    if (!named.empty()) servers.master = named;
-    return absl::OkStatus();
-  }
-  absl::Status StoreMasters(const std::string& path,
-                            const std::string& text) override {
-    terminal_.files[path] = text;
-    return absl::OkStatus();
-  }
+  // A terminal without a login leaves it to the variables and files.
   absl::StatusOr<std::string> Authorization(
-      const std::optional<std::string>&) override {
-    return options_.user.empty() ? terminal_.login : LoginOf(options_.user);
-  }
-  absl::StatusOr<io::Environment*> NewEnvironment(bool) override {
-    return &terminal_.host_.process();
-  }
-  absl::StatusOr<std::string> ResolveIp(const std::string& host) override {
-    return host;
-  }
-  absl::StatusOr<election::MasterLocation> ResolveMasters(
-      const std::string& masters, io::Duration) override {
-    if (const auto url = election::ParseZooKeeperUrl(masters); url.ok())
-      return election::MasterLocation{.zookeeper = *url};
-    const auto endpoints = hosts::ParseEndpoints(masters);
-    RETURN_IF_ERROR(endpoints.status());
-    return election::MasterLocation{.masters = *endpoints};
+      const std::optional<std::string>& credential) override {
+    if (!options_.user.empty()) return LoginOf(options_.user);
+    if (credential || terminal_.login.empty())
+      return Shell::Authorization(credential);
+    return terminal_.login;
   }
 
  private:
+  virtual cli::Variables Variables() { return terminal_.options_.variables; }
+
+  virtual void Show(int fd, absl::string_view bytes) {
+    absl::StrAppend(&exit_.output, bytes);
+    if (fd == io::kStdout) absl::StrAppend(&exit_.standard_output, bytes);
+    exit_.message = std::string(absl::StripTrailingAsciiWhitespace(bytes));
+    LOG(INFO) << "terminal: " << exit_.message;
+    options_.on_output(bytes);
+    has_printed_ = true;
+    // An instance that has opened its ports has made progress too.
+    if (absl::StrContains(bytes, "not yet up for"))
+      uptime_began_ = terminal_.world_.now();
+    terminal_.on_step();
+  }
+
   Terminal& terminal_;
   const RunOptions options_;
+  ScriptedTerminal streams_{StreamsOnTerminal(options_),
+                            std::bind_front(&Invocation::Show, this)};
   const TerminalFiles files_;
   stack::Exit exit_;
   // The command's start, plus the time for which it has stood still.
   io::Instant attended_since_ = exit_.began;
   io::Instant uptime_began_ = {};
   bool has_printed_ = false;
+  bool was_interrupted_ = false;
 };
 
 class Terminal::Background final : public Invocation, public io::Job {
@@ -322,26 +203,13 @@ class Terminal::Background final : public Invocation, public io::Job {
   Background(Terminal& terminal, io::Environment& process,
              BackgroundCommand command)
       : Invocation(terminal, {}),
-        masters_(terminal.options_.servers.master),
+        masters_(terminal.options_.variables.at("MESOS_MASTER")),
         process_(process),
-        command_(std::move(command)) {
-    ResumeLater();
-  }
-  ~Background() override {
-    is_killed_ = true;
-    if (awaited_ != nullptr) fiber_.Resume();
-  }
+        command_(std::move(command)) {}
 
   io::Clock& clock() override { return process_.clock(); }
   void RunLoopUntil(const std::function<bool()>& done) override {
-    awaited_ = &done;
-    if (!is_killed_) fiber_.Yield();
-    awaited_ = nullptr;
-    if (is_killed_) Exit(kInterrupted);
-  }
-  absl::Status Write(int, absl::string_view bytes) override {
-    command_.on_output(bytes);
-    return absl::OkStatus();
+    if (!fiber_.Await(done)) Exit(kInterrupted);
   }
   const commands::UserFiles& files() override { return own_files_; }
   absl::StatusOr<commands::ExportedImage> BuildAndExport(
@@ -360,38 +228,32 @@ class Terminal::Background final : public Invocation, public io::Job {
   absl::StatusOr<bool> IsCommitOnBranch() override {
     return command_.is_on_branch();
   }
-  absl::Status FindServers(const std::optional<std::string>&,
-                           commands::Servers& servers) override {
-    servers = {.master = masters_, .master_is_named = true};
-    return absl::OkStatus();
-  }
   absl::StatusOr<std::string> Authorization(
       const std::optional<std::string>&) override {
     return command_.login;
   }
-  absl::StatusOr<io::Environment*> NewEnvironment(bool) override {
+  absl::StatusOr<io::Environment*> NewEnvironment(bool,
+                                                  const std::string&) override {
     return &process_;
   }
 
  private:
-  void ResumeLater() {
-    timer_ = clock().RunAfter(std::chrono::milliseconds(40), [this] {
-      if (awaited_ == nullptr || (*awaited_)()) fiber_.Resume();
-      fiber_.has_ended() ? command_.on_exit(has_succeeded_) : ResumeLater();
-    });
+  cli::Variables Variables() override { return {{"MESOS_MASTER", masters_}}; }
+  void Show(int, absl::string_view bytes) override {
+    command_.on_output(bytes);
   }
 
   const std::string masters_;
   io::Environment& process_;
   const BackgroundCommand command_;
   const TerminalFiles own_files_{command_.files, ""};
-  const std::function<bool()>* awaited_ = nullptr;
-  bool is_killed_ = false;
   bool has_succeeded_ = false;
-  Fiber fiber_{[this] {
-    has_succeeded_ = Run("", command_.arguments, command_.main).status.ok();
-  }};
-  io::Timer timer_;
+  ProcessFiber fiber_{process_.clock(),
+                      [this] {
+                        has_succeeded_ =
+                            Run(command_.arguments, command_.main).status.ok();
+                      },
+                      [this] { command_.on_exit(has_succeeded_); }};
 };
 
 std::unique_ptr<io::Job> Terminal::Start(io::Environment& process,
@@ -410,16 +272,16 @@ Terminal::Terminal(World& world, Network& network, Options options)
       options_(std::move(options)),
       host_(world, network, options_.client_number) {
   host_.process().host().ensemble = options_.ensemble;
+  CHECK(host_.process().disk().MakeDirectories("/run").ok());
 }
 
 Exit Terminal::Run(const std::string& line, const RunOptions& options) {
-  const std::vector<std::string> words =
-      absl::StrSplit(line, ' ', absl::SkipEmpty());
+  std::vector<std::string> words = absl::StrSplit(line, ' ', absl::SkipEmpty());
+  if (!options.last_word.empty()) words.push_back(options.last_word);
   options_.record("$ mesos " + line);
   on_step();
-  Exit exit = Invocation(*this, options)
-                  .Run(words.at(0), {words.begin() + 1, words.end()},
-                       std::bind_front(Dispatch, this, words[0]));
+  Invocation shell(*this, options);
+  Exit exit = shell.Run([&] { commands::RunCommandLine(shell, words); });
   exit.command = "mesos " + line;
   options_.record(absl::StrCat("exit ", exit.code, ": ", exit.message));
   if (exit.status.ok()) world_.Note("mesos", "succeeds with", "", words[0]);
@@ -441,7 +303,7 @@ absl::StatusOr<T> Terminal::Ask(const std::string& user,
                                 const Request& request) {
   absl::StatusOr<T> answer;
   const Exit exit = Invocation(*this, {.user = user})
-                        .Run("", {"--timeout=5secs"}, [&](Session& session) {
+                        .Run({"--timeout=5secs"}, [&](Session& session) {
                           session.Parse({""});
                           answer = request(session);
                         });

@@ -5,7 +5,7 @@
 //
 // Each call runs the world until the command exits. An exit or an interrupt
 // unwinds the command's stack, which closes its connections and cancels its
-// timers, so this package and core/cli/commands are compiled with exceptions.
+// timers.
 
 #ifndef QUORATE_SIM_USER_SHELL_TERMINAL_H_
 #define QUORATE_SIM_USER_SHELL_TERMINAL_H_
@@ -20,7 +20,8 @@
 #include "absl/status/statusor.h"
 #include "core/base/http/message.h"
 #include "core/base/json/value.h"
-#include "core/cli/commands/shell.h"
+#include "core/cli/commands/session.h"
+#include "core/cli/setup/settings.h"
 #include "core/cli/views.h"
 #include "core/definitions/compose/memory_files.h"
 #include "io/job.h"
@@ -42,7 +43,8 @@ struct Exit {
   // OK stands for the exit status 0, and DeadlineExceeded for an interrupt.
   absl::Status status;
   int code = 0;
-  std::string output;           // Both streams.
+  std::string output;  // Both streams.
+  std::string standard_output;
   std::string message;          // The last part of the output.
   std::set<std::string> codes;  // See core/protocol/client/causes.h.
 };
@@ -54,6 +56,8 @@ struct RunOptions {
   // Must not run the world.
   std::function<void(absl::string_view)> on_output = [](absl::string_view) {};
   std::optional<bool> answer = {};  // To every question. A script has none.
+  bool has_terminal = false;        // For all three streams, in place of pipes.
+  std::string last_word = {};       // Follows the line, and may have spaces.
 };
 
 // A command that a task runs. It knows only the masters' addresses.
@@ -76,11 +80,11 @@ class Terminal {
   static constexpr io::Duration kWaitLimit = std::chrono::seconds(70);
 
   struct Options {
-    cli::commands::Servers servers;  // As a profile names them.
+    cli::Variables variables;  // Such as MESOS_MASTER.
     std::function<io::Instant()> last_progress;
     std::function<void(const std::string&)> record;  // Gets commands and exits.
     int client_number = 0;                           // See ApiClient.
-    Ensemble* ensemble = nullptr;  // For a zk:// URL in `servers`.
+    Ensemble* ensemble = nullptr;  // For a zk:// URL in `variables`.
   };
 
   // `world` and `network` outlive this object.

@@ -52,7 +52,7 @@ std::string InOneLine(const absl::Status& status) {
 
 class GitWorkspace final : public follow::Workspace {
  public:
-  GitWorkspace(EventLoop& loop, GitWorkspaceOptions options)
+  GitWorkspace(EventLoop& loop, cli::follow::GitWorkspaceOptions options)
       : options_(std::move(options)), reporter_(&loop), processes_(loop) {}
 
   absl::Status MakeFiles() {
@@ -358,7 +358,7 @@ class GitWorkspace final : public follow::Workspace {
     processes_.EndAll([done = done_, succeeded] { done(succeeded); });
   }
 
-  const GitWorkspaceOptions options_;
+  const cli::follow::GitWorkspaceOptions options_;
   const std::string tree_ = options_.home + "/tree";
   // It is outside the tree, which is a build's context.
   const std::string git_directory_ = options_.home + "/git";
@@ -398,7 +398,7 @@ absl::StatusOr<std::string> FileInMemory(const std::string& content) {
 }
 
 absl::StatusOr<std::unique_ptr<cli::follow::Workspace>> NewGitWorkspace(
-    EventLoop& loop, GitWorkspaceOptions options) {
+    EventLoop& loop, cli::follow::GitWorkspaceOptions options) {
   auto workspace = std::make_unique<GitWorkspace>(loop, std::move(options));
   RETURN_IF_ERROR(workspace->MakeFiles());
   return workspace;

@@ -17,17 +17,9 @@ namespace quorate::prod {
 // is a path for this process and its children.
 absl::StatusOr<std::string> FileInMemory(const std::string& content);
 
-struct GitWorkspaceOptions {
-  std::string home;                      // An absolute path without links.
-  std::string program;                   // The path of `mesos`.
-  std::vector<std::string> environment;  // For that program.
-  std::string credentials;
-  bool is_confined = false;
-};
-
 // A process can have only one, and no other children.
 absl::StatusOr<std::unique_ptr<cli::follow::Workspace>> NewGitWorkspace(
-    EventLoop& loop, GitWorkspaceOptions options);
+    EventLoop& loop, cli::follow::GitWorkspaceOptions options);
 
 }  // namespace quorate::prod
 

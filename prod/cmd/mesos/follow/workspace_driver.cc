@@ -59,8 +59,8 @@ void Serve(const std::vector<std::string>& words) {
                       : "withdrawn\n");
     return;
   }
-  GitWorkspaceOptions options = {.program = words.at(2),
-                                 .credentials = words.at(3)};
+  cli::follow::GitWorkspaceOptions options = {.program = words.at(2),
+                                              .credentials = words.at(3)};
   if (words[1] == "confined") {
     const auto variables = ContinueConfined(options.program);
     options.is_confined = variables.ok();

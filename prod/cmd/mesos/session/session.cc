@@ -1,17 +1,10 @@
 #include "prod/cmd/mesos/session/session.h"
 
-#include <poll.h>
-#include <sys/ioctl.h>
-#include <termios.h>
+#include <glog/logging.h>
 #include <unistd.h>
 
-#include <cerrno>
 #include <cstdlib>
-#include <cstring>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/str_cat.h"
-#include "core/hosts/files.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/compose/image_builder.h"
 #include "prod/cmd/mesos/compose/local_sources.h"
@@ -20,7 +13,8 @@
 #include "prod/environment.h"
 #include "prod/options/common.h"
 #include "prod/platform/runtime/posix.h"
-#include "prod/platform/security/secret_files.h"
+#include "prod/platform/security/certificates.h"
+#include "prod/platform/security/trust.h"
 #include "prod/platform/tls/flags.h"
 #include "prod/platform/tls/network.h"
 #include "prod/program.h"
@@ -31,60 +25,27 @@ void ProcessShell::StartLogging() {
   InitLogging("mesos", {.logging_level = "ERROR"});
 }
 
+const hosts::Pki& ProcessShell::pki() { return OpenSslPki(); }
+
+hosts::Trust ProcessShell::Trust(io::Network& plain,
+                                 const std::string& other_server_name) {
+  return TlsTrust(loop_, plain, other_server_name);
+}
+
+std::unique_ptr<io::Environment> ProcessShell::NewTlsEnvironment(
+    const std::optional<TlsFiles>& files) {
+  EnvironmentOptions options;
+  if (files)
+    options.tls = TlsOptions{.enabled = true,
+                             .cert_file = files->certificate,
+                             .key_file = files->key,
+                             .ca_file = files->authority};
+  return std::make_unique<Environment>(&loop_, options);
+}
+
+void ProcessShell::LogProgress() { FLAGS_minloglevel = google::INFO; }
+
 void ProcessShell::Exit(int code) { std::_Exit(code); }
-
-absl::Status ProcessShell::Write(int fd, absl::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t count = write(fd, bytes.data(), bytes.size());
-    if (count >= 0) {
-      bytes.remove_prefix(static_cast<size_t>(count));
-    } else if (errno == EAGAIN) {
-      // The shell may have left the stream non-blocking.
-      pollfd wanted = {.fd = fd, .events = POLLOUT};
-      poll(&wanted, 1, -1);
-    } else if (errno == EPIPE) {
-      return absl::CancelledError();
-    } else if (errno != EINTR) {
-      return absl::UnknownError(std::strerror(errno));
-    }
-  }
-  return absl::OkStatus();
-}
-
-std::optional<std::string> ProcessShell::PromptForSecret() {
-  if (isatty(STDIN_FILENO) != 1) return std::nullopt;
-  return ReadHiddenLine();
-}
-
-// Standard input may carry a file, so this uses the terminal of standard error.
-// Some CI systems provide a terminal at which nobody sits.
-bool ProcessShell::IsInteractive() {
-  return tcgetpgrp(kStderr) == getpgrp() && std::getenv("CI") == nullptr;
-}
-
-size_t ProcessShell::Columns(int fd) {
-  constexpr size_t kAssumed = 100;
-  winsize size = {};
-  if (std::getenv("CI") != nullptr || ioctl(fd, TIOCGWINSZ, &size) != 0)
-    return 0;
-  return size.ws_col > 0 ? size.ws_col : kAssumed;
-}
-
-std::optional<bool> ProcessShell::Confirm(absl::string_view question) {
-  constexpr int kTimeoutMillis = 120'000;
-  if (!IsInteractive()) return std::nullopt;
-  tcflush(kStderr, TCIFLUSH);  // Input that was typed ahead is no answer.
-  pollfd terminal = {.fd = kStderr, .events = POLLIN, .revents = 0};
-  char line[4096] = {};
-  if (!Write(kStderr, absl::StrCat(question, " [y/N] ")).ok() ||
-      poll(&terminal, 1, kTimeoutMillis) != 1 ||
-      read(kStderr, line, sizeof(line) - 1) <= 0) {
-    return false;
-  }
-  const std::string answer =
-      absl::AsciiStrToLower(absl::StripAsciiWhitespace(line));
-  return answer == "y" || answer == "yes";
-}
 
 absl::StatusOr<cli::compose::LoadOptions> ProcessShell::LoadOptions() {
   return ProcessLoadOptions();
@@ -125,29 +86,17 @@ absl::StatusOr<bool> ProcessShell::IsCommitOnBranch() {
   return RunBranchCheck(loop_, description);
 }
 
-absl::Status ProcessShell::FindServers(
-    const std::optional<std::string>& profile, Servers& servers) {
-  RETURN_IF_ERROR(prod::FindServers(profile, servers));
-  accepts_any_master_ = servers.route == Servers::Route::kTunnel;
-  return absl::OkStatus();
+absl::StatusOr<bool> ProcessShell::IsTlsConfigured() {
+  ASSIGN_OR_RETURN(const TlsOptions tls, TlsOptionsFromEnvironment());
+  return tls.enabled;
 }
 
-absl::Status ProcessShell::StoreMasters(const std::string& path,
-                                        const std::string& text) {
-  return ReadSecretFile(path).value_or("") == text ? absl::OkStatus()
-                                                   : ReplaceFile(path, text);
-}
-
-absl::StatusOr<std::string> ProcessShell::Authorization(
-    const std::optional<std::string>& credential) {
-  return ClientAuthorization(credential);
-}
-
-absl::StatusOr<io::Environment*> ProcessShell::NewEnvironment(bool force_tls) {
+absl::StatusOr<io::Environment*> ProcessShell::NewEnvironment(
+    bool force_tls, const std::string& other_server_name) {
   absl::StatusOr<TlsOptions> tls = TlsOptionsFromEnvironment();
   RETURN_IF_ERROR(tls.status());
   tls->enabled |= force_tls;
-  if (accepts_any_master_) tls->other_server_name = hosts::kNameOfAnyMaster;
+  tls->other_server_name = other_server_name;
   environments_.push_back(
       std::make_unique<Environment>(&loop_, EnvironmentOptions{.tls = *tls}));
   return environments_.back().get();

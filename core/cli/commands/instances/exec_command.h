@@ -1,0 +1,16 @@
+// `mesos exec`.
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_INSTANCES_EXEC_COMMAND_H_
+#define QUORATE_CORE_CLI_COMMANDS_INSTANCES_EXEC_COMMAND_H_
+
+#include "core/cli/commands/session.h"
+
+namespace quorate::cli::commands {
+
+void Exec(Session& session);
+// `mesos run`.
+void RunJobOrService(Session& session);
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_INSTANCES_EXEC_COMMAND_H_

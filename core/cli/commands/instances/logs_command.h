@@ -1,0 +1,14 @@
+// `mesos logs`.
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_INSTANCES_LOGS_COMMAND_H_
+#define QUORATE_CORE_CLI_COMMANDS_INSTANCES_LOGS_COMMAND_H_
+
+#include "core/cli/commands/session.h"
+
+namespace quorate::cli::commands {
+
+void ShowLogs(Session& session);
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_INSTANCES_LOGS_COMMAND_H_

@@ -1,0 +1,14 @@
+// `mesos stats`.
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_INSTANCES_STATS_COMMAND_H_
+#define QUORATE_CORE_CLI_COMMANDS_INSTANCES_STATS_COMMAND_H_
+
+#include "core/cli/commands/session.h"
+
+namespace quorate::cli::commands {
+
+void ShowStats(Session& session);
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_INSTANCES_STATS_COMMAND_H_
