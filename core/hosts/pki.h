@@ -21,10 +21,12 @@ struct Validity {
   io::WallTime end;
 };
 
-struct Authority {
+// The key is not encrypted.
+struct CertifiedKey {
   std::string certificate;
   std::string key;
 };
+using Authority = CertifiedKey;
 
 class Pki {
  public:
@@ -34,6 +36,13 @@ class Pki {
   };
 
   virtual ~Pki() = default;
+
+  virtual absl::StatusOr<Authority> NewAuthority(int days) const = 0;
+  // For servers and clients, and valid for all `names`, of which there is at
+  // least one. `unit` says which program it is for.
+  virtual absl::StatusOr<CertifiedKey> NewCertifiedKey(
+      const Authority& authority, const std::string& unit,
+      const std::vector<std::string>& names, int days) const = 0;
 
   virtual absl::StatusOr<Key> NewKey() const = 0;
   // Takes only the public key from the request. `names` has at least one

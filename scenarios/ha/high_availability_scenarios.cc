@@ -1,6 +1,5 @@
-// The high-availability guide's cases of disconnection, what the operational
-// guide says of masters under a supervisor, and the page on which Berkeley's
-// Open Computing Facility (OCF) describes its cluster.
+// Masters, agents and schedulers lose their connections, and masters restart
+// under a supervisor; see docs/mesos/high-availability.md.
 
 #include <algorithm>
 #include <string>
@@ -354,8 +353,8 @@ SCENARIO(Operations, TheExitCodeReportsLostLeadership) {
   EXPECT_NOW(probe.Get(old, "/redirect").status == 307);
 }
 
-// OCF page: offers carry the agent's attributes, such as "nfs:true", also after
-// a failover and after a restart of the agent.
+// Offers carry the agent's attributes, such as "nfs:true", also after a
+// failover and after a restart of the agent.
 SCENARIO(Offers, CarryAgentAttributes) {
   Cluster c(world, {.masters = 3,
                     .quorum = 2,

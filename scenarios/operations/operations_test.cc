@@ -19,6 +19,7 @@
 #include "core/agent/auth/access_table.h"
 #include "core/base/json/value.h"
 #include "core/chronos/http/api.h"
+#include "core/cli/table/command_table.h"
 #include "core/definitions/spec/labels.h"
 #include "core/marathon/api/api.h"
 #include "core/master/auth/access_table.h"
@@ -85,6 +86,7 @@ constexpr SwarmRun kRuns[] = {
     {"Swarm.Hosts",
      "rounds=2,key-rotations=3,setting-changes=3,"
      "lost-majorities=3,address-changes=3"},
+    {"Swarm.Hosts", "rounds=4,lost-majorities=0,address-changes=2,restores=1"},
     {"Swarm.Storage",
      "fault-phase-ms=60000,operator-reserve=200,drain=50,"
      "reactivate=300"},
@@ -180,12 +182,8 @@ class Operations {
   };
 
   void AddCommands() {
-    const RE2 row(R"re(^    \{"([a-z]+)", ")re");
-    for (const std::string& line : LinesOf("prod/cmd/mesos/commands.cc")) {
-      std::string name;
-      if (RE2::PartialMatch(line, row, &name) &&
-          !kReadingCommands.contains(name))
-        all.insert("mesos " + name);
+    for (const std::string& name : cli::commands::CommandNames()) {
+      if (!kReadingCommands.contains(name)) all.insert("mesos " + name);
     }
   }
 

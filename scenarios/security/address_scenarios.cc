@@ -3,14 +3,15 @@
 #include "scenarios/security/address_scenarios.h"
 
 #include <memory>
+#include <ranges>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/hosts/address_change.h"
-#include "io/status_macros.h"
 #include "scenarios/scenario.h"
-#include "sim/cluster/hosts/model_tls.h"
+#include "sim/user/shell/model_tls.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -25,52 +26,26 @@ MasterAddresses StoredMastersOf(JoinedHost& host) {
       .value();
 }
 
-// Sets `files`. Without them, succeeds only if the change is complete.
-absl::Status AskForAddress(JoinedHost& host, Role role, const std::string& ip,
-                           const MasterAddresses& masters,
-                           hosts::Files* files) {
+// The first request of `mesos hosts readdress`, which may name any address.
+absl::Status AskForAddress(JoinedHost& host, const std::string& ip,
+                           const MasterAddresses& masters) {
   return host.Run([&](sim::Process& process, const JoinedHost::Done& done) {
     const std::shared_ptr<io::Network> tls =
         sim::NewModelTls(process, sim::kOwnAuthorities, /*mutual=*/false);
     auto change = sim::MakeWith<hosts::AddressChange>(
-        tls, process.clock(), *tls, *host.identity, role, ip, masters);
-    change->Ask([&host, &process, &change = *change, role, files,
-                 done](auto grant) {
-      if (files != nullptr && role == Role::kMaster &&
-          absl::IsUnavailable(grant.status())) {
-        grant = change.GrantLocally(
-            sim::ModelPki(),
-            hosts::SharedFiles::Parse(sim::HostFile(host, hosts::kSharedFile))
-                .value(),
-            process.clock().WallNow());
-      }
-      if (!grant.ok()) return done(grant.status());
-      if (files == nullptr) return done(change.CheckComplete(*grant));
-      *files = change.FilesFor(*grant);
-      done(absl::OkStatus());
-    });
+        tls, process.clock(), *tls, *host.identity, Role::kAgent, ip, masters);
+    change->Ask([done](const auto& grant) { done(grant.status()); });
     return change;
   });
 }
 
-void StartAtAddress(JoinedCluster& c, JoinedHost& host, Role role,
-                    const MasterAddresses& masters) {
-  c.Repeat(host.name() + " takes its address", [&] {
-    hosts::Files files;
-    RETURN_IF_ERROR(AskForAddress(host, role, host.ip(), masters, &files));
-    return host.Install(files);
-  });
-  host.identity->enrollment.ip = host.ip();
-  host.first_masters = StoredMastersOf(host);
-  host.role = role;
-  host.StartUnits();
-}
-
-void AwaitAddressInUse(JoinedCluster& c, const MovedHost& moved) {
+void FinishReaddress(JoinedCluster& c, const MovedHost& moved,
+                     const std::string& flags) {
   JoinedHost& host = *moved.host;
+  c.Finish(host, "hosts readdress" + flags);
+  host.identity->enrollment.ip = host.ip();
+  host.role = moved.role;
   c.Repeat(host.name() + " is known at its address", [&] {
-    RETURN_IF_ERROR(AskForAddress(host, moved.role, host.ip(),
-                                  StoredMastersOf(host), nullptr));
     if (!host.registered()) return absl::UnavailableError("its agent is away");
     if (host.agent()->id() != moved.agent_id)
       host.world().Fail("an agent has lost its id at a new address");
@@ -128,14 +103,17 @@ SCENARIO(Hosts, AllMastersMoveAtOnce) {
   c.Add(Role::kMaster);
   c.AwaitHealthy();
   std::vector<MovedHost> all;
-  MasterAddresses masters;
+  std::vector<std::string> ips;
   for (JoinedHost* host : c.Masters()) {
     all.push_back(MoveHost(c, *host));
-    masters.push_back({all.back().host->ip(), hosts::kMasterPort});
+    ips.push_back(all.back().host->ip());
   }
-  for (const MovedHost& each : all)
-    StartAtAddress(c, *each.host, each.role, masters);
-  for (const MovedHost& each : all) AwaitAddressInUse(c, each);
+  const std::string flags = " --masters=" + absl::StrJoin(ips, ",");
+  // The first one takes its address, and then waits in vain for a majority.
+  EXPECT_NOW(
+      !c.Attempt(*all.front().host, "hosts readdress" + flags).status.ok());
+  for (const MovedHost& each : std::views::reverse(all))
+    FinishReaddress(c, each, flags);
   c.AwaitHealthy();
 }
 
@@ -145,9 +123,7 @@ SCENARIO(Hosts, AnAddressIsNotTakenFromAnother) {
   JoinedHost& host = c.Add(Role::kAgent);
   c.AwaitHealthy();
   const auto ask = [&](JoinedHost& caller, const std::string& ip) {
-    hosts::Files files;
-    return AskForAddress(caller, Role::kAgent, ip, StoredMastersOf(founder),
-                         &files);
+    return AskForAddress(caller, ip, StoredMastersOf(founder));
   };
   JoinedHost& copy = c.Copy(host);
   EXPECT_NOW(absl::IsAborted(ask(copy, copy.ip())));
@@ -170,12 +146,11 @@ MovedHost MoveHost(JoinedCluster& c, JoinedHost& host) {
 
 void Readdress(JoinedCluster& c, const MovedHost& moved) {
   JoinedHost& host = *moved.host;
-  StartAtAddress(c, host, moved.role, StoredMastersOf(host));
-  AwaitAddressInUse(c, moved);
+  FinishReaddress(c, moved, "");
   if (moved.role != Role::kMaster || c.Masters().size() > 1) return;
   for (JoinedHost* other : c.members()) {
     if (other != &host)
-      StartAtAddress(c, *other, Role::kAgent, StoredMastersOf(host));
+      c.Finish(*other, "hosts readdress --masters=" + host.ip());
   }
 }
 

@@ -1,11 +1,11 @@
-// The steps of `mesos hosts readdress`, for scenarios and Swarm.Hosts.
+// Moves a host with `mesos hosts readdress`, for scenarios and Swarm.Hosts.
 
 #ifndef QUORATE_SCENARIOS_SECURITY_ADDRESS_SCENARIOS_H_
 #define QUORATE_SCENARIOS_SECURITY_ADDRESS_SCENARIOS_H_
 
 #include <string>
 
-#include "sim/cluster/hosts/joined_cluster.h"
+#include "sim/user/hosts/joined_cluster.h"
 
 namespace quorate::scenarios {
 

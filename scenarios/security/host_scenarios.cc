@@ -20,10 +20,11 @@
 #include "scenarios/scenario.h"
 #include "scenarios/security/address_scenarios.h"
 #include "scenarios/security/key_scenarios.h"
+#include "scenarios/security/restore_scenarios.h"
 #include "scenarios/security/setting_scenarios.h"
-#include "sim/cluster/hosts/joined_cluster.h"
-#include "sim/cluster/hosts/model_tls.h"
 #include "sim/swarms/fault_injector.h"
+#include "sim/user/hosts/joined_cluster.h"
+#include "sim/user/shell/model_tls.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -214,9 +215,7 @@ SCENARIO(Hosts, ANameBelongsToOneHost) {
   other.identity = c.NewIdentity(other.name(), "10.0.2.99");
   EXPECT_NOW(IsRefused(c.TryJoin(other, token), "calls from 10.0.2.3"));
 
-  host.role.reset();
-  host.WipeAgent();
-  host.identity = c.NewIdentity(host.name(), host.ip());
+  host.Reinstall();
   c.Join(host, token);
   c.AwaitHealthy();
 }
@@ -358,7 +357,7 @@ SCENARIO(Hosts, ARemovalOutlastsItsName) {
   const absl::Status renewal = old.Run([&](sim::Process& process,
                                            const JoinedHost::Done& done) {
     const std::shared_ptr<io::Network> tls =
-        sim::NewModelTls(process, JoinedCluster::kAuthority, /*mutual=*/false);
+        sim::NewModelTls(process, sim::kOwnAuthorities, /*mutual=*/false);
     auto channel = sim::MakeWith<std::unique_ptr<client::Channel>>(
         tls, hosts::NewLeaderChannel(process.clock(), *tls, early.masters));
     (*channel)->Send(
@@ -427,9 +426,8 @@ SCENARIO(Hosts, AnAgentFollowsTheMasters) {
 SCENARIO(Hosts, ANewMasterGetsTheCurrentFiles) {
   JoinedCluster c(world);
   JoinedHost& founder = *c.members().front();
-  const std::string logins = "admin password\nalice secret\n";
-  EXPECT_NOW(founder.Install({{"users/credentials.json", logins}}).ok());
-  world.RunFor(10s);
+  c.AddLogin("alice");
+  const std::string logins = sim::HostFile(founder, "users/credentials.json");
   EXPECT_NOW(
       founder.Install({{"master/certificate_lifetime_seconds", "soon"}}).ok());
   EXPECT_NOW(sim::HostFile(c.Add(Role::kMaster), "users/credentials.json") ==
@@ -459,7 +457,8 @@ SCENARIO(Hosts, CertificatesAreRenewedForYears) {
 
 // Swarm.Hosts: in each round, up to a year passes, and then a host joins and
 // another may be removed, under faults and while certificates are due. A round
-// may also replace the keys, or begin with the loss of all masters but one.
+// may also replace the keys, begin with the loss of all masters but one, or end
+// with the loss of all. Most runs interrupt their commands.
 
 sim::Plan DrawHostPlan(uint64_t seed) {
   io::SeededRandom random(seed);
@@ -476,6 +475,9 @@ sim::Plan DrawHostPlan(uint64_t seed) {
   plan.Add({"split-recoveries", sim::Plan::Kind::kSize, random.Below(2), 0, 3});
   plan.Add(
       {"leaves-in-rotations", sim::Plan::Kind::kSize, random.Below(3), 0, 3});
+  plan.Add(
+      {"interruptions", sim::Plan::Kind::kSize, random.Below(4) > 0, 0, 1});
+  plan.Add({"restores", sim::Plan::Kind::kSize, random.Below(2), 0, 3});
   return plan;
 }
 
@@ -579,7 +581,8 @@ JoinedHost* RunHostRound(sim::World& world, const sim::Plan& plan,
   // Every host's list then has a master that remains.
   if (leaving->role == Role::kMaster && c.Masters().size() < 3)
     leaving = nullptr;
-  if (leaving != nullptr) c.Remove(*leaving);
+  if (leaving != nullptr)
+    random.Below(2) == 0 ? c.Remove(*leaving) : c.Leave(*leaving);
   world.RunFor(std::max<io::Duration>(end - world.now(), 0s) + 1s);
   injector.AwaitDisks();
   if (plan.at("setting-changes") > 0) AwaitSettings(world, c);
@@ -590,7 +593,7 @@ JoinedHost* RunHostRound(sim::World& world, const sim::Plan& plan,
 }
 
 void RunHostSwarm(sim::World& world, const sim::Plan& plan) {
-  JoinedCluster c(world);
+  JoinedCluster c(world, plan.at("interruptions") > 0);
   const auto random = world.NewRandom(kScenarioStream);
   JoinedHost* removed = nullptr;
   for (uint64_t round = 0; round < plan.at("rounds") && !world.failure();
@@ -601,6 +604,9 @@ void RunHostSwarm(sim::World& world, const sim::Plan& plan) {
     JoinedHost* const earlier =
         std::exchange(removed, RunHostRound(world, plan, c, *random));
     if (earlier != nullptr) earlier->LosePower();
+    if (random->Below(3) >= plan.at("restores")) continue;
+    const bool agents_are_lost = random->Below(2) == 0;
+    LoseAndRestore(world, c, agents_are_lost);
   }
   if (!world.failure()) ExpectTunnels(world, c);
 }

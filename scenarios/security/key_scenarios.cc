@@ -16,19 +16,21 @@
 #include "core/hosts/key_plan.h"
 #include "core/hosts/recovery_relay.h"
 #include "core/protocol/wire/agent.pb.h"
+#include "core/security/auth/key_file.h"
 #include "scenarios/scenario.h"
-#include "sim/cluster/hosts/model_tls.h"
-#include "sim/cluster/hosts/recovering_host.h"
+#include "sim/user/shell/model_tls.h"
 
 namespace quorate::scenarios {
 namespace {
 
 using hosts::Role;
+using sim::CommandExit;
 using sim::HostFile;
 using sim::JoinedCluster;
 using sim::JoinedHost;
 using sim::SendFrom;
 
+constexpr size_t kLogins = 7;  // Those of `mesos init`, and the guest.
 constexpr char kReplicaSecrets[] = "master/replica_credential.json";
 
 json::Value JsonOf(const std::string& text) {
@@ -73,6 +75,11 @@ std::vector<JoinedHost*> GrowToThreeMasters(JoinedCluster& c) {
   return c.Masters();
 }
 
+bool RecoverySays(JoinedHost& host, const std::string& line,
+                  const char* words) {
+  return absl::StrContains(host.Mesos(line).output, words);
+}
+
 void Separate(JoinedCluster& c, JoinedHost& one, JoinedHost& other) {
   c.network().Cut(one.ip(), other.ip());
   c.network().Cut(other.ip(), one.ip());
@@ -102,7 +109,7 @@ bool HasRetired(JoinedHost& host, const hosts::Files& former) {
   };
   return !has(kReplicaSecrets,
               replicas["credentials"].items()[0]["secret"].AsString()) &&
-         logins["credentials"].items().size() == 3 &&
+         logins["credentials"].items().size() == kLogins &&
          !is_kept(hosts::kAuthorityKeyFile) && !is_kept("marathon/secret") &&
          !is_kept("master/secrets.key");
 }
@@ -114,12 +121,9 @@ SCENARIO(Recover, ASurvivorGoesOnAndTheOthersRejoin) {
   JoinedHost& survivor = *masters[2];
   EXPECT_SOON(HasMarker(survivor, "kept"), 3min);
   masters[0]->LosePower();
-  const auto needless = sim::RunRecovery(survivor, /*may_force=*/true);
-  EXPECT_NOW(needless.ok() && needless->empty());
+  EXPECT_NOW(RecoverySays(survivor, "recover --yes", "nothing was changed"));
   masters[1]->LosePower();
-  EXPECT_NOW(absl::StrContains(
-      sim::RunRecovery(survivor, /*may_force=*/false).status().message(),
-      "has 1 of 3 members"));
+  EXPECT_NOW(RecoverySays(survivor, "recover", "has 1 of 3 members"));
   RecoverOn(c, survivor, /*may_force=*/true);
   StoreMarker(c, "new");
   masters[0]->StartUnits();
@@ -155,7 +159,7 @@ SCENARIO(Recover, AMasterWithAnotherHistoryRejoins) {
   // A may also have noticed B's revert, which leaves no majority. A refusal
   // then names the host on which to begin.
   for (JoinedHost* host : masters) {
-    const absl::Status status = sim::RunRecovery(*host, true).status();
+    const absl::Status status = host->Mesos("recover --yes").status;
     EXPECT_NOW(status.ok() ||
                absl::StrContains(status.message(), "there first"));
   }
@@ -251,9 +255,8 @@ SCENARIO(Recover, ARemovedMajorityLearnsThatItMustStop) {
   c.network().ClearAllFaults();
   for (JoinedHost* host : old) EXPECT_SOON(host->knows_its_removal(), 3min);
   old[1]->LosePower();
-  EXPECT_NOW(absl::StrContains(
-      sim::RunRecovery(*old[0], /*may_force=*/true).status().message(),
-      "gives this host no answer"));
+  EXPECT_NOW(
+      RecoverySays(*old[0], "recover --yes", "was removed from its cluster"));
   c.AwaitHealthy();
 }
 
@@ -272,9 +275,7 @@ SCENARIO(Recover, TheLatestRecoveryGetsTheAgents) {
     agent.LosePower();
     agent.StartUnits();
     host->StartUnits();
-    EXPECT_NOW(absl::StrContains(
-        sim::RunRecovery(*host, /*may_force=*/false).status().message(),
-        "deposes them"));
+    EXPECT_NOW(RecoverySays(*host, "recover", "deposes them"));
     RecoverOn(c, *host, /*may_force=*/true);
     EXPECT_SOON(agent.registered(), 3min);
     host->LosePower();
@@ -415,8 +416,9 @@ void ExpectKeysWithheld(sim::World& world, JoinedCluster& c,
                                             R"("removed_holders":[])"))
     return;
   const std::string keys = HostFile(*c.Masters().front(), kKeyFile);
-  EXPECT_NOW(!absl::StrContains(HostFile(removed, kKeyFile),
-                                keys.substr(0, keys.find('\n'))));
+  const std::string newest = auth::ParseKeyFile(keys).value().front();
+  const auto known = auth::ParseKeyFile(HostFile(removed, kKeyFile)).value();
+  EXPECT_NOW(std::ranges::count(known, newest) == 0);
 }
 
 void ExpectKeysReplaced(sim::World& world, JoinedCluster& c,
@@ -447,7 +449,7 @@ void RecoverInPartition(sim::World& world, JoinedCluster& c,
   for (JoinedHost* host : old) Separate(c, *host, survivor);
   world.RunFor(45s);
   EXPECT_SOON(old_side_leads() && agent.registered(), 3min);
-  if (sim::RunRecovery(survivor, /*may_force=*/true).ok())
+  if (survivor.Mesos("recover --yes").status.ok())
     return world.Fail("a recovery has deposed a leader that an agent follows");
   // Through a removed master that still follows the leader, the survivor would
   // learn that the log works, and rightly give way.
@@ -468,8 +470,15 @@ void RecoverInPartition(sim::World& world, JoinedCluster& c,
 }
 
 void RecoverOn(JoinedCluster& c, JoinedHost& host, bool may_force) {
-  c.Repeat("mesos recover on " + host.name(),
-           [&] { return sim::RunRecovery(host, may_force).status(); });
+  c.Repeat("mesos recover on " + host.name(), [&] {
+    CommandExit exit = c.Attempt(host, "recover");
+    if (absl::StrContains(exit.output, "add --yes") &&
+        (may_force || !absl::StrContains(exit.output, "are given up")))
+      exit = c.Attempt(host, "recover --yes");
+    // Hosts that are cut off from this one are no reason to repeat it.
+    return absl::StrContains(exit.output, " is a master.") ? absl::OkStatus()
+                                                           : exit.status;
+  });
 }
 
 }  // namespace quorate::scenarios

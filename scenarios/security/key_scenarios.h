@@ -6,7 +6,7 @@
 
 #include <functional>
 
-#include "sim/cluster/hosts/joined_cluster.h"
+#include "sim/user/hosts/joined_cluster.h"
 
 namespace quorate::scenarios {
 

@@ -11,7 +11,7 @@
 #include "core/coordination/registry/registrar.h"
 #include "core/hosts/setting_values.h"
 #include "scenarios/scenario.h"
-#include "sim/cluster/hosts/model_tls.h"
+#include "sim/user/shell/model_tls.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -180,8 +180,10 @@ SCENARIO(Settings, TheOnlyMasterGoesBackByItself) {
 // A host that cannot take a stored value keeps working, and is reported.
 SCENARIO(Settings, AHostThatCannotFollowIsNamed) {
   JoinedCluster c(world);
-  EXPECT_NOW(SetAndWait(c, kAgentSetting, "hangs-on-host2").empty());
   JoinedHost& host = c.Add(Role::kAgent);
+  host.LosePower();
+  EXPECT_NOW(SetAndWait(c, kAgentSetting, "hangs-on-host2").empty());
+  host.StartUnits();
   c.Repeat("the host is reported", [&] {
     return AwaitEndOfChange(c)["differences"][size_t{0}]["failed"].AsBool()
                ? absl::OkStatus()

@@ -3,7 +3,7 @@
 #ifndef QUORATE_SCENARIOS_SECURITY_SETTING_SCENARIOS_H_
 #define QUORATE_SCENARIOS_SECURITY_SETTING_SCENARIOS_H_
 
-#include "sim/cluster/hosts/joined_cluster.h"
+#include "sim/user/hosts/joined_cluster.h"
 
 namespace quorate::scenarios {
 

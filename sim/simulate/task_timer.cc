@@ -51,16 +51,16 @@ StandInAgent::Schedule TaskTimer::OfInstance(const std::string& app,
       .start =
           choose(Known(times_.start, measured.start), TaskTimes::kDefaultStart,
                  snapshot_.marathon.engine.task_launch_timeout * 9 / 10,
-                 "to start (--start_time)")};
+                 "to start (--start-time)")};
   if (!spec || marathon::HasHealthChecks(*spec)) {
     schedule.health =
         choose(Known(times_.health, measured.health), TaskTimes::kDefaultHealth,
-               WithinGrace(spec, kSlowGuess), "to be healthy (--health_time)");
+               WithinGrace(spec, kSlowGuess), "to be healthy (--health-time)");
   }
   if (spec && spec->app() && !spec->app()->readiness_checks.empty()) {
     schedule.readiness = choose(Known(times_.health, measured.readiness),
                                 TaskTimes::kDefaultHealth, kSlowGuess,
-                                "to be ready (--health_time)");
+                                "to be ready (--health-time)");
   }
   if (spec && marathon::RunsOnce(*spec)) {
     schedule.app.clear();
@@ -68,7 +68,7 @@ StandInAgent::Schedule TaskTimer::OfInstance(const std::string& app,
     schedule.run = choose(
         times_.run,
         std::min(TaskTimes::kDefaultRun, deadline.value_or(kSlowGuess) / 4),
-        deadline.value_or(kSlowGuess), "to run (--run_time)");
+        deadline.value_or(kSlowGuess), "to run (--run-time)");
   }
   return schedule;
 }
@@ -89,7 +89,7 @@ StandInAgent::Schedule TaskTimer::OfRun(const std::string& task_id) {
       {TaskTimes::kDefaultStart, usual / 10, schedule.run.value_or(usual)}));
   if (schedule.run) return schedule;
   if (times_.worst_case) {
-    guesses_.insert(absl::StrCat("how long ", job, " runs (--run_time)"));
+    guesses_.insert(absl::StrCat("how long ", job, " runs (--run-time)"));
     endless_.insert(job);
   } else {
     schedule.run = std::max(usual, age);

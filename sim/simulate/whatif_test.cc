@@ -473,7 +473,7 @@ TEST_F(WhatIfTest, NamesAGuessedRunTimeIfItDecides) {
   ASSERT_TRUE(Exits(INCOMPLETE, "--lose=node1"));
   EXPECT_THAT(
       Answer(report_),
-      HasSubstr("how long long runs (--run_time); at worst, /web stays"));
+      HasSubstr("how long long runs (--run-time); at worst, /web stays"));
   EXPECT_TRUE(Exits(FINE, "--lose=node1 --run_time=1mins"));
   EXPECT_TRUE(Exits(FINE, "--scale=web=1"));
 }

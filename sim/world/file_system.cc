@@ -427,6 +427,8 @@ FileSystem::NodePtr FileSystem::Copy(const Node& node) {
   copy->durable = node.content;
   copy->target = node.target;
   copy->modified = node.modified;
+  copy->mode = node.mode;
+  copy->user_and_group = node.user_and_group;
   for (const auto& [name, child] : node.children) {
     copy->children[name] = Copy(*child);
   }

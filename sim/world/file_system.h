@@ -17,6 +17,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -67,6 +68,10 @@ class FileSystem {
     };
     std::vector<Naming> unsynced_names;
     io::WallTime modified;
+    // These two are durable at once, and restrict no call. Each is empty
+    // unless it was set.
+    std::optional<uint16_t> mode;
+    std::shared_ptr<const std::pair<std::string, std::string>> user_and_group;
     // Whether the node is below DiskFaults::under, and so subject to faults.
     bool exposed = true;
     // The link count, which is 0 once the node is removed.
@@ -145,6 +150,10 @@ class FileSystem {
   uint64_t capacity = 0;
   // The total size of all files.
   uint64_t used() const { return used_; }
+
+  // If true, a rename from one directory to another commits the changes of
+  // both, as a journal does. Otherwise a power loss may keep either half.
+  bool commits_moves = false;
 
   // Whether to keep each sector's previous contents in Node::stale.
   bool remembers = false;

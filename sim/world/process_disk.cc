@@ -1,6 +1,7 @@
 #include "sim/world/process_disk.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -126,6 +127,7 @@ absl::StatusOr<NodePtr> ProcessDisk::FindOrCreate(const std::string& path) {
   RETURN_IF_ERROR(files_.BeginChange(*place.directory));
   auto file = std::make_shared<Node>();
   file->modified = calls_->now();
+  file->mode = 0644 & ~file_mask;
   files_.Link(*place.directory, std::move(place.name), file);
   return file;
 }
@@ -176,6 +178,10 @@ absl::Status ProcessDisk::Rename(const std::string& from,
   }
   files_.Link(*target.directory, std::move(target.name), source.node);
   files_.Link(*source.directory, std::move(source.name), nullptr);
+  if (files_.commits_moves) {
+    source.directory->unsynced_names.clear();
+    target.directory->unsynced_names.clear();
+  }
   return absl::OkStatus();
 }
 
@@ -235,8 +241,10 @@ absl::StatusOr<io::FileInfo> ProcessDisk::Stat(const std::string& path) {
   io::FileInfo info;
   info.type = node->type;
   info.size = node->content.size();
-  info.mode = info.type == Type::kDirectory ? 0755 : 0644;
+  info.mode = node->mode.value_or(info.type == Type::kDirectory ? 0755 : 0644);
   info.user = info.group = "root";
+  if (node->user_and_group)
+    std::tie(info.user, info.group) = *node->user_and_group;
   info.modified = node->modified;
   return info;
 }

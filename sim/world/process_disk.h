@@ -21,6 +21,8 @@ class ProcessDisk : public io::Disk {
   ProcessDisk(FileSystem& files, OnCall on_call,
               std::function<io::WallTime()> now);
 
+  uint32_t file_mask = 022;  // New files lack these permissions.
+
   absl::StatusOr<std::unique_ptr<io::File>> Open(const std::string& path,
                                                  Mode mode) override;
   absl::Status SyncDirectory(const std::string& path) override;

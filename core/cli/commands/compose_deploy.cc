@@ -19,11 +19,13 @@
 #include "core/definitions/compose/long_syntax.h"
 #include "core/definitions/compose/names.h"
 #include "core/definitions/json/object.h"
+#include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/meanings.h"
+#include "core/protocol/answers/projects.pb.h"
+#include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/apps.h"
 #include "core/protocol/client/credentials.h"
-#include "core/protocol/client/projects.h"
 #include "core/protocol/client/refusal.h"
-#include "core/protocol/client/volumes.h"
 #include "core/protocol/problems/remedies.h"
 #include "core/protocol/volumes/import.h"
 
@@ -51,17 +53,18 @@ void ConfirmEmptiedPaths(Session& session, const std::set<std::string>& paths,
 void RequireSameFiles(Session& session, const compose::Project& project) {
   const auto found = FindProject(session, project.name, "?embed=files");
   if (absl::IsNotFound(found.status())) return;
-  const client::Project deployed = session.Check(found);
-  const auto current = std::ranges::find(deployed.versions, deployed.version,
-                                         &client::ProjectVersion::number);
-  if (current == deployed.versions.end()) return;
+  const answers::Project deployed = session.Check(found);
+  const auto current =
+      std::ranges::find(deployed.versions(), deployed.version(),
+                        &answers::ProjectVersion::version);
+  if (current == deployed.versions().end()) return;
   std::set<std::string> before, now;
-  for (const client::ProjectFile& file : current->files)
-    before.insert(file.path);
+  for (const answers::ProjectFile& file : current->files())
+    before.insert(file.path());
   for (const auto& [path, text] : project.texts) now.insert(path);
   if (before == now) return;
   const std::string change = Printable(absl::StrCat(
-      deployed.id, " was deployed from ",
+      deployed.id(), " was deployed from ",
       before.empty() ? "unknown files" : absl::StrJoin(before, ", "),
       ", and this directory has ", absl::StrJoin(now, ", ")));
   if (session.shell().Confirm(change + ". Deploy that?") != true)
@@ -283,16 +286,17 @@ void ComposeDeploy::InspectCluster() {
       {.target = "/v2/groups/" + compose::IdSegment(project_.name)});
   if (!absl::IsNotFound(group.status()))
     cluster.project.apps = session_.Check(group).apps;
-  const auto volumes = session_.Check(session_.AskMarathon<client::VolumeList>(
+  const auto volumes = session_.Check(session_.AskMarathon<answers::VolumeList>(
       {.target = "/v2/quorate/volumes"}));
   cluster.volumes.emplace();
-  for (const client::VolumeRecord& volume : volumes.volumes) {
+  for (const answers::Volume& volume : volumes.volumes()) {
     // An import that has not ended has these two copies, and no data.
-    if (volume.reason == volumes::kAwaitsImport || volume.state == "incomplete")
+    if (volume.reason() == volumes::kAwaitsImport ||
+        volume.state() == "incomplete")
       continue;
-    cluster.volumes->insert(volume.name);
-    if (volume.expires_at.empty())
-      cluster.volume_agents[volume.name] = volume.agent_id;
+    cluster.volumes->insert(volume.name());
+    if (volume.expires_at().empty())
+      cluster.volume_agents[volume.name()] = volume.agent_id();
   }
   if (!project_.root["secrets"].members.empty() ||
       !translation_.secrets.empty()) {
@@ -301,16 +305,15 @@ void ComposeDeploy::InspectCluster() {
     cluster.stores_secrets =
         std::ranges::count(info.config.features, "secrets") > 0;
   }
-  const json::Value facts = session_.Check(session_.Marathon(
-      {.target = absl::StrCat(client::ProjectList::kPath, "/",
+  const auto facts = session_.Check(session_.AskMarathon<answers::ProjectList>(
+      {.target = absl::StrCat(answers::kProjectsPath, "/",
                               compose::IdSegment(project_.name))}));
-  cluster.shared_paths.clear();
-  for (const json::Value& path : facts["sharedPaths"].items())
-    cluster.shared_paths.emplace_back(path.AsString());
+  cluster.shared_paths = answers::ToVector(facts.shared_paths());
   cluster.restart_as_written.clear();
-  for (const json::Value& id :
-       facts["projects"][size_t{0}]["restartAsWritten"].items())
-    cluster.restart_as_written.emplace(id.AsString());
+  if (!facts.projects().empty()) {
+    const auto& ids = facts.projects(0).restart_as_written();
+    cluster.restart_as_written.insert(ids.begin(), ids.end());
+  }
   if (session_.HasMaster()) {
     InspectMaster();
   } else if (project_.root["secrets"].members.empty()) {
@@ -496,7 +499,7 @@ DefinitionFile ComposeDeploy::Request(std::vector<Definition> services,
     translation_.apps.push_back(std::move(service.value));
   }
   const std::string id = "/" + compose::IdSegment(project_.name);
-  const std::string path = client::ProjectList::kPath + id;
+  const std::string path = answers::kProjectsPath + id;
   moves_marathon_ = MustMoveMarathon(session_, translation_);
   file.target = absl::StrCat(
       path, QueryOfVerifiedRoute(options), QueryOfOrigins(translation_),

@@ -22,7 +22,7 @@ constexpr const char* kLocalDevices[] = {"docker", "br-",    "virbr",
 constexpr int kMinPrefixBits = 8;
 constexpr int kMaxPrefixBits = 22;
 
-bool LeadsToOtherHosts(const InterfaceAddress& address) {
+bool LeadsToOtherHosts(const io::InterfaceAddress& address) {
   return !address.ip.starts_with("127.") &&
          !address.ip.starts_with("169.254.") &&
          std::ranges::none_of(kLocalDevices, [&](const char* prefix) {
@@ -30,7 +30,7 @@ bool LeadsToOtherHosts(const InterfaceAddress& address) {
          });
 }
 
-std::optional<HostRoute> ParseNetwork(const std::string& text) {
+std::optional<io::HostRoute> ParseNetwork(const std::string& text) {
   const std::vector<std::string> parts =
       absl::StrSplit(text, absl::ByAnyChar("./"));
   std::vector<uint32_t> n(5);
@@ -43,17 +43,18 @@ std::optional<HostRoute> ParseNetwork(const std::string& text) {
       n[4] < kMinPrefixBits || n[4] > kMaxPrefixBits || base << n[4] != 0) {
     return std::nullopt;
   }
-  return HostRoute{"", base, static_cast<int>(n[4])};
+  return io::HostRoute{"", base, static_cast<int>(n[4])};
 }
 
 }  // namespace
 
 absl::StatusOr<std::string> ChooseAddress(
-    const std::vector<InterfaceAddress>& addresses, const std::string& wanted) {
+    const std::vector<io::InterfaceAddress>& addresses,
+    const std::string& wanted) {
   std::vector<std::string> choices;
   std::string last;
   const std::vector<std::string> of_tasks = TaskDevices(addresses);
-  for (const InterfaceAddress& address : addresses) {
+  for (const io::InterfaceAddress& address : addresses) {
     if (address.ip == wanted && !wanted.starts_with("127.")) return wanted;
     if (!LeadsToOtherHosts(address) ||
         std::ranges::count(of_tasks, address.device) > 0)
@@ -74,7 +75,7 @@ absl::StatusOr<std::string> ChooseAddress(
 }
 
 absl::StatusOr<std::string> ChooseClusterNetwork(
-    const std::vector<HostRoute>& routes, const std::string& wanted) {
+    const std::vector<io::HostRoute>& routes, const std::string& wanted) {
   if (wanted.empty()) {
     absl::StatusOr<std::string> chosen;
     for (const char* candidate : kDefaultNetworks) {
@@ -83,13 +84,13 @@ absl::StatusOr<std::string> ChooseClusterNetwork(
     }
     return chosen;
   }
-  const std::optional<HostRoute> network = ParseNetwork(wanted);
+  const std::optional<io::HostRoute> network = ParseNetwork(wanted);
   if (!network) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the cluster's network must be like ", kDefaultNetworks[0],
         ", with a prefix from /", kMinPrefixBits, " to /", kMaxPrefixBits));
   }
-  for (const HostRoute& route : routes) {
+  for (const io::HostRoute& route : routes) {
     const int bits = std::min(route.prefix_bits, network->prefix_bits);
     if (bits >= kMinPrefixBits &&
         (route.destination ^ network->destination) >> (32 - bits) == 0) {
@@ -102,11 +103,11 @@ absl::StatusOr<std::string> ChooseClusterNetwork(
 }
 
 std::vector<std::string> TaskDevices(
-    const std::vector<InterfaceAddress>& addresses) {
+    const std::vector<io::InterfaceAddress>& addresses) {
   std::vector<std::string> devices;
-  for (const InterfaceAddress& gateway : addresses) {
+  for (const io::InterfaceAddress& gateway : addresses) {
     if (!gateway.device.starts_with(kClusterDevice)) continue;
-    for (const InterfaceAddress& each : addresses) {
+    for (const io::InterfaceAddress& each : addresses) {
       if (each.ip == gateway.ip && each.device.starts_with("veth"))
         devices.push_back(each.device);
     }

@@ -6,8 +6,8 @@ namespace quorate::cli {
 namespace {
 
 TEST(ChooseAddressTest, TakesTheOnlyOneThatLeadsToOtherHosts) {
-  std::vector<InterfaceAddress> all = {{"lo", "127.0.0.1"},
-                                       {"docker0", "172.17.0.1"}};
+  std::vector<io::InterfaceAddress> all = {{"lo", "127.0.0.1"},
+                                           {"docker0", "172.17.0.1"}};
   EXPECT_FALSE(ChooseAddress(all, "").ok());
   all.push_back({"eth0", "10.0.0.1"});
   EXPECT_EQ(ChooseAddress(all, "").value_or(""), "10.0.0.1");
@@ -21,7 +21,7 @@ TEST(ChooseAddressTest, TakesTheOnlyOneThatLeadsToOtherHosts) {
 }
 
 TEST(ChooseClusterNetworkTest, AvoidsAllRoutesButDefaultOnes) {
-  std::vector<HostRoute> routes = {{"eth0", 0, 0}, {"tun0", 0, 1}};
+  std::vector<io::HostRoute> routes = {{"eth0", 0, 0}, {"tun0", 0, 1}};
   EXPECT_EQ(ChooseClusterNetwork(routes, "").value_or(""), "10.200.0.0/14");
   routes.push_back({"eth0", 0x0a000000, 8});
   EXPECT_EQ(ChooseClusterNetwork(routes, "").value_or(""), "172.20.0.0/14");

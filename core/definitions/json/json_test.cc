@@ -1,9 +1,11 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "core/definitions/json/diff.h"
 #include "core/definitions/json/stored.h"
 #include "core/definitions/json/text.h"
@@ -201,6 +203,43 @@ TEST(StoredForm, KeepsBothSidesOfAChange) {
   EXPECT_EQ(decoded->specs.at("/g/b").after, nullptr);
   EXPECT_TRUE(decoded->groups.at("/g").before == change.groups.at("/g").before);
   EXPECT_TRUE(decoded->groups.at("/g").after == change.groups.at("/g").after);
+}
+
+TEST(StoredForm, KeepsWhatAChangeMeans) {
+  TestCatalog catalog;
+  ASSERT_EQ(catalog.PostGroup("{'id':'g','apps':[{'id':'a','cmd':'a'}]}"),
+            "ok");
+  Change change = catalog.last_change();
+  change.declares_replicas = true;
+  change.restored["/g/a"] = {change.version, Restored::Config::kUndone};
+  change.restored["/g/equal"] = {change.version};
+  // A request without a login differs from a change of Marathon's own.
+  for (const auto& requester :
+       {std::optional<std::string>(), {""}, {"alice"}}) {
+    change.purpose = {
+        Purpose::Kind::kRollback, requester, "/g/a", "/g", {3, true}};
+    const absl::StatusOr<Change> decoded = DecodeChange(EncodeChange(change));
+    ASSERT_TRUE(decoded.ok()) << decoded.status();
+    EXPECT_TRUE(decoded->purpose == change.purpose);
+    EXPECT_TRUE(decoded->restored == change.restored);
+    EXPECT_TRUE(decoded->declares_replicas);
+  }
+}
+
+TEST(StoredForm, RecognizesARollbackInARecordWithoutAMeaning) {
+  TestCatalog catalog;
+  ASSERT_EQ(catalog.PostGroup("{'id':'g','apps':[{'id':'a','cmd':'a'}]}"),
+            "ok");
+  ASSERT_EQ(catalog.PutGroup("/g", "{'apps':[{'id':'a','cmd':'b'}]}"), "ok");
+  const auto goes_back = [](const Change& change) {
+    const std::string record = absl::StrReplaceAll(
+        EncodeChange(change), {{R"("kind":"edit")", R"("other":0)"}});
+    return DecodeChange(record).value().GoesBack("/g/a");
+  };
+  Change change = catalog.last_change();
+  EXPECT_FALSE(goes_back(change));
+  std::swap(change.specs["/g/a"].before, change.specs["/g/a"].after);
+  EXPECT_TRUE(goes_back(change));
 }
 
 TEST(ChangedFields, NamesTheInnermostField) {

@@ -383,6 +383,7 @@ void WriteSpec(const RunSpec& spec, ObjectWriter& out) {
   out.Put("role", spec.role).Put("version", spec.version);
 }
 
+// A configuration is named by the version that has introduced it.
 void WriteVersionInfo(const RunSpec& spec, ObjectWriter& out) {
   out.Object("versionInfo")
       .Put("lastScalingAt", spec.last_scaling_at)

@@ -45,7 +45,11 @@ EditContext TestCatalog::context() const {
     }
     return since;
   };
-  return {catalog_, rules, NextVersion(last, last), find_version,
+  return {catalog_,
+          rules,
+          NextVersion(last, last),
+          find_version,
+          /*revision_of=*/nullptr,
           changes_since};
 }
 

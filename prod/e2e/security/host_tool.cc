@@ -10,10 +10,12 @@
 
 #include "absl/strings/numbers.h"
 #include "core/base/json/copy.h"
+#include "core/security/founding/joined_host.h"
 #include "io/status_macros.h"
 #include "prod/environment.h"
 #include "prod/event_loop.h"
-#include "prod/platform/security/joined_host.h"
+#include "prod/platform/security/certificates.h"
+#include "prod/platform/security/trust.h"
 #include "prod/program.h"
 
 namespace quorate::prod {
@@ -27,8 +29,9 @@ absl::StatusOr<hosts::Files> FilesOf(const char* name, const char* ip,
       const auto identity,
       hosts::Identity::New(OpenSslPki(), environment.random(), name, ip));
   if (int seconds = 0; absl::SimpleAtoi(word, &seconds)) {
-    return FoundCluster(identity, loop.WallNow(),
-                        std::chrono::seconds(seconds));
+    return founding::FoundCluster(OpenSslPki(), environment.random(), identity,
+                                  loop.WallNow(),
+                                  std::chrono::seconds(seconds));
   }
   ASSIGN_OR_RETURN(const auto token, hosts::ParseJoinToken(word));
   hosts::Joiner joiner(loop, TlsTrust(loop, environment.network()), token);
@@ -51,7 +54,7 @@ int main(int argc, char** argv) {
   json::JsonWriter writer(&text);
   json::CopyJson(hosts::StringsJson(*files), writer.StartObject().Key("files"));
   for (const auto& [program, flags] :
-       prod::JoinedHostFlags(argv[1], hosts::Role::kMaster)) {
+       founding::JoinedHostFlags(argv[1], hosts::Role::kMaster)) {
     json::WriteStrings(flags, writer.Key(program));
   }
   writer.EndObject();

@@ -19,7 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "core/flags/text.h"
+#include "core/security/founding/host_names.h"
 #include "io/status_macros.h"
 #include "prod/platform/security/aes_gcm.h"
 #include "prod/platform/security/secret_files.h"
@@ -37,8 +37,6 @@ using Extensions = std::vector<std::pair<int, std::string>>;
 
 constexpr int kSerialBits = 127;
 constexpr size_t kMaxCommonNameBytes = 64;
-constexpr size_t kMaxNameBytes = 240;  // It becomes a file name too.
-constexpr size_t kMaxLabelBytes = 63;
 
 absl::Status Failure(absl::string_view action) {
   const char* reason = ERR_reason_error_string(ERR_get_error());
@@ -131,11 +129,11 @@ absl::StatusOr<std::string> KeyText(EVP_PKEY* key) {
   return TextOf(text.get());
 }
 
-absl::StatusOr<Identity> WithKey(
+absl::StatusOr<hosts::CertifiedKey> WithKey(
     EVP_PKEY* key, const absl::StatusOr<std::string>& certificate) {
   if (!certificate.ok()) return certificate.status();
   ASSIGN_OR_RETURN(const std::string text, KeyText(key));
-  return Identity{*certificate, text};
+  return hosts::CertifiedKey{*certificate, text};
 }
 
 Bio Reader(const std::string& text) {
@@ -149,7 +147,7 @@ absl::StatusOr<std::string> CertifyHost(const hosts::Authority& authority,
                                         const hosts::Validity& validity) {
   std::vector<std::string> alternatives;
   for (const std::string& name : names) {
-    RETURN_IF_ERROR(CheckHostName(name));
+    RETURN_IF_ERROR(founding::CheckHostName(name));
     alternatives.push_back(absl::StrCat(IsIp(name) ? "IP:" : "DNS:", name));
   }
   // An empty password keeps OpenSSL from asking for one at the terminal.
@@ -231,8 +229,39 @@ absl::StatusOr<std::string> AgreeOnKey(const std::string& private_key,
 // Each envelope has a key of its own, so all may have the same nonce.
 constexpr char kEnvelopeNonce[auth::Cipher::kNonceBytes + 1] = "000000000000";
 
+absl::StatusOr<hosts::CertifiedKey> MakeAuthority(int days) {
+  const Key key(EVP_EC_gen("P-256"));
+  // Two authorities in one trust file must have different names.
+  return WithKey(key.get(),
+                 Issue(nullptr, nullptr, key.get(), "Mesos",
+                       absl::StrCat("Cluster CA ", NewSecret().substr(0, 8)),
+                       DaysFromNow(days),
+                       {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
+                        {NID_key_usage, "critical,keyCertSign,cRLSign"},
+                        {NID_subject_key_identifier, "hash"}}));
+}
+
+absl::StatusOr<hosts::CertifiedKey> MakeHostIdentity(
+    const hosts::CertifiedKey& authority, const std::string& unit,
+    const std::vector<std::string>& names, int days) {
+  const Key key(EVP_EC_gen("P-256"));
+  return WithKey(key.get(),
+                 CertifyHost({authority.certificate, authority.key}, key.get(),
+                             unit, names, DaysFromNow(days)));
+}
+
 class X509Pki final : public hosts::Pki {
  public:
+  absl::StatusOr<hosts::Authority> NewAuthority(int days) const override {
+    return MakeAuthority(days);
+  }
+
+  absl::StatusOr<hosts::CertifiedKey> NewCertifiedKey(
+      const hosts::Authority& authority, const std::string& unit,
+      const std::vector<std::string>& names, int days) const override {
+    return MakeHostIdentity(authority, unit, names, days);
+  }
+
   absl::StatusOr<Key> NewKey() const override {
     const prod::Key key(EVP_EC_gen("P-256"));
     ASSIGN_OR_RETURN(const std::string key_text, KeyText(key.get()));
@@ -319,47 +348,6 @@ class X509Pki final : public hosts::Pki {
 };
 
 }  // namespace
-
-absl::StatusOr<Identity> MakeAuthority(int days) {
-  const Key key(EVP_EC_gen("P-256"));
-  // Two authorities in one trust file must have different names.
-  return WithKey(key.get(),
-                 Issue(nullptr, nullptr, key.get(), "Mesos",
-                       absl::StrCat("Cluster CA ", NewSecret().substr(0, 8)),
-                       DaysFromNow(days),
-                       {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
-                        {NID_key_usage, "critical,keyCertSign,cRLSign"},
-                        {NID_subject_key_identifier, "hash"}}));
-}
-
-absl::Status CheckHostName(const std::string& name) {
-  const auto is_label = [](absl::string_view label) {
-    return !label.empty() && label.size() <= kMaxLabelBytes &&
-           label.front() != '-' && std::ranges::all_of(label, [](char c) {
-             return absl::ascii_isalnum(c) || c == '-' || c == '_';
-           });
-  };
-  const std::vector<absl::string_view> labels = absl::StrSplit(name, '.');
-  const bool numeric = name.find_first_not_of("0123456789.") == name.npos;
-  if (numeric ? IsIp(name)
-              : name.size() <= kMaxNameBytes &&
-                    std::ranges::all_of(labels, is_label)) {
-    return absl::OkStatus();
-  }
-  return absl::InvalidArgumentError(
-      absl::StrCat("'", flags::Printable(name),
-                   "' is not a host name or an IPv4 address without a port"));
-}
-
-absl::StatusOr<Identity> MakeHostIdentity(const Identity& authority,
-                                          const std::string& unit,
-                                          const std::vector<std::string>& names,
-                                          int days) {
-  const Key key(EVP_EC_gen("P-256"));
-  return WithKey(key.get(),
-                 CertifyHost({authority.certificate, authority.key}, key.get(),
-                             unit, names, DaysFromNow(days)));
-}
 
 absl::StatusOr<AccountKey> MakeAccountKey() {
   constexpr size_t kCoordinateBytes = 32;

@@ -4,30 +4,11 @@
 #define QUORATE_PROD_PLATFORM_SECURITY_CERTIFICATES_H_
 
 #include <string>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/hosts/pki.h"
 
 namespace quorate::prod {
-
-// Both in PEM. The key is not encrypted.
-struct Identity {
-  std::string certificate;
-  std::string key;
-};
-
-absl::StatusOr<Identity> MakeAuthority(int days);
-
-// InvalidArgument unless `name` is an IPv4 address or a DNS name.
-absl::Status CheckHostName(const std::string& name);
-
-// A certificate for servers and clients that is valid for all `names`, of which
-// there is at least one. `unit` says which program it is for.
-absl::StatusOr<Identity> MakeHostIdentity(const Identity& authority,
-                                          const std::string& unit,
-                                          const std::vector<std::string>& names,
-                                          int days);
 
 // The key of an ACME account.
 struct AccountKey {

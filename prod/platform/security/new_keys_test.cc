@@ -10,8 +10,9 @@
 #include "core/hosts/key_plan.h"
 #include "core/security/auth/credentials.h"
 #include "core/security/auth/key_file.h"
+#include "core/security/founding/joined_host.h"
 #include "prod/platform/security/certificates.h"
-#include "prod/platform/security/joined_host.h"
+#include "prod/platform/security/trust.h"
 #include "prod/platform/tls/options.h"
 
 namespace quorate::prod {
@@ -64,7 +65,9 @@ TEST(NewKeysTest, AdjacentPhasesWorkTogetherAndTheLastRefusesOldKeys) {
         .value();
   };
   const auto first = hosts::SharedFiles::Parse(
-                         FoundCluster(host, now).value().at(hosts::kSharedFile))
+                         founding::FoundCluster(OpenSslPki(), random, host, now)
+                             .value()
+                             .at(hosts::kSharedFile))
                          .value();
   hosts::SharedFiles shared = first;
   for (int rotation = 1; rotation <= 17; ++rotation) {
@@ -101,7 +104,9 @@ class AddedKeysTest : public testing::Test {
  protected:
   hosts::SharedFiles Found() {
     return hosts::SharedFiles::Parse(
-               FoundCluster(host_, now_).value().at(hosts::kSharedFile))
+               founding::FoundCluster(OpenSslPki(), random_, host_, now_)
+                   .value()
+                   .at(hosts::kSharedFile))
         .value();
   }
   std::string Certify(const hosts::SharedFiles& shared) {

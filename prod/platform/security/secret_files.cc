@@ -6,23 +6,16 @@
 #include <openssl/rand.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
-#include <termios.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
-#include <iostream>
 
 #include "absl/cleanup/cleanup.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
-#include "core/security/auth/access_token.h"
-#include "core/security/auth/credentials.h"
 #include "core/security/auth/settings.h"
 #include "io/status_macros.h"
 #include "prod/platform/disk/disk.h"
@@ -33,24 +26,6 @@ namespace {
 
 constexpr size_t kSecretBytes = 24;
 constexpr size_t kMinKeyBytes = 16;
-
-absl::StatusOr<std::optional<crypto::Credential>> ReadClientFile(
-    const std::optional<std::string>& flag,
-    absl::StatusOr<crypto::Credential> (*parse)(absl::string_view)) {
-  const char* variable = std::getenv("MESOS_CREDENTIAL");
-  const std::string given = flag.value_or(variable ? variable : "");
-  if (given.empty()) return std::nullopt;
-  absl::StatusOr<std::string> text = given;
-  if (!absl::StartsWith(given, "{")) {
-    text = ReadSecretFile(std::string(absl::StripPrefix(given, "file://")));
-  }
-  absl::StatusOr<crypto::Credential> credential =
-      text.ok() ? parse(*text) : text.status();
-  if (credential.ok()) return *std::move(credential);
-  return absl::InvalidArgumentError(
-      absl::StrCat(flag ? "--credential" : "MESOS_CREDENTIAL", ": ",
-                   credential.status().message()));
-}
 
 }  // namespace
 
@@ -93,12 +68,17 @@ absl::Status CreateFile(const std::string& path, absl::string_view content,
 }
 
 absl::Status ReplaceFile(const std::string& path, const std::string& content) {
+  return ReplaceFileOrCreate(path, content, 0644);
+}
+
+absl::Status ReplaceFileOrCreate(const std::string& path,
+                                 absl::string_view content, mode_t mode) {
   struct stat old = {};
   const bool exists = stat(path.c_str(), &old) == 0;
   const std::string temporary = absl::StrCat(path, ".", getpid());
   unlink(temporary.c_str());  // A crash may have left it.
   RETURN_IF_ERROR(
-      CreateFile(temporary, content, exists ? old.st_mode & 0777 : 0644));
+      CreateFile(temporary, content, exists ? old.st_mode & 0777 : mode));
   const absl::Cleanup remove = [&temporary] { unlink(temporary.c_str()); };
   if ((exists && lchown(temporary.c_str(), old.st_uid, old.st_gid) != 0) ||
       rename(temporary.c_str(), path.c_str()) != 0) {
@@ -128,41 +108,6 @@ absl::StatusOr<std::string> ReadOrCreateKey(const std::string& path) {
   const absl::Status created = CreateFile(path, NewSecret());
   if (!created.ok() && !absl::IsAlreadyExists(created)) return created;
   return ReadKey(path);
-}
-
-absl::StatusOr<std::optional<crypto::Credential>> ClientCredential(
-    const std::optional<std::string>& flag) {
-  return ReadClientFile(flag, auth::ParseCredential);
-}
-
-absl::StatusOr<std::string> ClientAuthorization(
-    const std::optional<std::string>& flag) {
-  const char* variable = std::getenv("MESOS_TOKEN");
-  const absl::string_view token =
-      absl::StripAsciiWhitespace(variable && !flag ? variable : "");
-  if (auth::IsAccessToken(token)) return absl::StrCat("Bearer ", token);
-  if (!token.empty()) {
-    return absl::InvalidArgumentError(
-        "MESOS_TOKEN is not what `mesos security token create` prints; name a "
-        "file with a token in MESOS_CREDENTIAL instead");
-  }
-  ASSIGN_OR_RETURN(const auto login, ReadClientFile(flag, auth::ParseLogin));
-  return login ? auth::LoginAuthorization(*login) : "";
-}
-
-std::string ReadHiddenLine() {
-  termios saved = {};
-  const bool is_terminal = tcgetattr(STDIN_FILENO, &saved) == 0;
-  if (is_terminal) {
-    termios silent = saved;
-    silent.c_lflag = (silent.c_lflag & ~ECHO) | ECHONL;
-    tcsetattr(STDIN_FILENO, TCSANOW, &silent);
-    std::cerr << "Secret: ";
-  }
-  std::string line;
-  std::getline(std::cin, line);
-  if (is_terminal) tcsetattr(STDIN_FILENO, TCSANOW, &saved);
-  return line;
 }
 
 absl::StatusOr<std::string> MakeHeldSecretsDir(const std::string& runtime_dir) {

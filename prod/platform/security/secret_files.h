@@ -29,26 +29,15 @@ absl::Status CreateFile(const std::string& path, absl::string_view content,
 // Replaces the file atomically and durably, and keeps its owner and mode. One
 // that was missing becomes readable for all. `path` is absolute.
 absl::Status ReplaceFile(const std::string& path, const std::string& content);
+// The same, but one that was missing gets `mode`.
+absl::Status ReplaceFileOrCreate(const std::string& path,
+                                 absl::string_view content, mode_t mode);
 // Checks that the file can be appended to. A new one is for its owner only.
 absl::Status CreateIfMissing(const std::string& path);
 
 // A key for HMAC: the file's bytes, at least 16 of them.
 absl::StatusOr<std::string> ReadKey(const std::string& path);
 absl::StatusOr<std::string> ReadOrCreateKey(const std::string& path);
-
-// The credential of a command-line client: from the file `flag`, or else from
-// the file that MESOS_CREDENTIAL names. Nothing if neither is set.
-absl::StatusOr<std::optional<crypto::Credential>> ClientCredential(
-    const std::optional<std::string>& flag);
-// The client's credential as the value of an Authorization header, or an empty
-// string. The file may hold a token, and MESOS_TOKEN takes precedence over
-// MESOS_CREDENTIAL.
-absl::StatusOr<std::string> ClientAuthorization(
-    const std::optional<std::string>& flag);
-
-// Reads one line from standard input, without its line break. A terminal gets a
-// prompt, and does not show what is typed.
-std::string ReadHiddenLine();
 
 // Creates the directory for AgentOptions::held_secrets_dir below `runtime_dir`
 // and returns its path. Returns an empty string if `runtime_dir` is not in

@@ -29,18 +29,8 @@ class SimulatedBackupHost final : public cli::commands::BackupHost {
 
 }  // namespace
 
-void BackupSite::Run(cli::commands::Session& session) {
-  const cli::commands::BackupFlags flags(session);
-  SimulatedBackupHost host(*this);
-  if (flags.repository) {
-    BackUpToRepository(session, host, flags);
-  } else if (flags.if_due) {
-    BackUpToRepositoryIfDue(session, host);
-  } else if (flags.unschedule) {
-    UnscheduleRepository(session, host);
-  } else {
-    session.FailUsage("the simulated terminal backs up only to a repository");
-  }
+std::shared_ptr<cli::commands::BackupHost> BackupSite::NewHost() {
+  return std::make_shared<SimulatedBackupHost>(*this);
 }
 
 }  // namespace quorate::sim::stack

@@ -4,19 +4,19 @@
 #define QUORATE_SIM_USER_SHELL_BACKUP_SITE_H_
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "core/coordination/backup/memory_restic.h"
 
 namespace quorate::cli::commands {
-class Session;
+class BackupHost;
 }  // namespace quorate::cli::commands
 
 namespace quorate::sim::stack {
 
 struct BackupSite {
-  // Takes --repository, --if_due and --unschedule.
-  void Run(cli::commands::Session& session);
+  std::shared_ptr<cli::commands::BackupHost> NewHost();
 
   backup::MemoryRestic restic;  // Every location leads to it.
   // The command's own clock, in seconds, so that days pass at no cost.

@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <chrono>
 #include <utility>
 
 // AddressSanitizer defines these, and must know which stack is in use.
@@ -13,7 +14,7 @@ extern "C" {
 }
 // NOLINTEND(bugprone-reserved-identifier,readability-identifier-naming)
 
-namespace quorate::sim::stack {
+namespace quorate::sim {
 namespace {
 
 constexpr size_t kFiberStackBytes = 2 << 20;
@@ -58,4 +59,29 @@ void Fiber::Switch(Side& from, Side& to) {
     __sanitizer_finish_switch_fiber(saved, &to.stack, &to.bytes);
 }
 
-}  // namespace quorate::sim::stack
+ProcessFiber::ProcessFiber(io::Clock& clock, std::function<void()> body,
+                           std::function<void()> on_end)
+    : clock_(clock), on_end_(std::move(on_end)), fiber_(std::move(body)) {
+  ResumeLater();
+}
+
+ProcessFiber::~ProcessFiber() {
+  is_killed_ = true;
+  if (awaited_ != nullptr) fiber_.Resume();
+}
+
+bool ProcessFiber::Await(const std::function<bool()>& done) {
+  awaited_ = &done;
+  if (!is_killed_) fiber_.Yield();
+  awaited_ = nullptr;
+  return !is_killed_;
+}
+
+void ProcessFiber::ResumeLater() {
+  timer_ = clock_.RunAfter(std::chrono::milliseconds(40), [this] {
+    if (awaited_ == nullptr || (*awaited_)()) fiber_.Resume();
+    fiber_.has_ended() ? on_end_() : ResumeLater();
+  });
+}
+
+}  // namespace quorate::sim

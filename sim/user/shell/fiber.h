@@ -10,7 +10,9 @@
 #include <functional>
 #include <memory>
 
-namespace quorate::sim::stack {
+#include "io/clock.h"
+
+namespace quorate::sim {
 
 class Fiber {
  public:
@@ -41,6 +43,29 @@ class Fiber {
   bool has_ended_ = false;
 };
 
-}  // namespace quorate::sim::stack
+// A fiber that a process' event loop resumes.
+class ProcessFiber {
+ public:
+  // `on_end` runs on the loop after `body`, and may destroy this object.
+  ProcessFiber(io::Clock& clock, std::function<void()> body,
+               std::function<void()> on_end);
+  // Lets a body that has begun run to its end.
+  ~ProcessFiber();
+
+  // For the body. False if this object is being destroyed.
+  bool Await(const std::function<bool()>& done);
+
+ private:
+  void ResumeLater();
+
+  io::Clock& clock_;
+  const std::function<void()> on_end_;
+  const std::function<bool()>* awaited_ = nullptr;
+  bool is_killed_ = false;
+  Fiber fiber_;
+  io::Timer timer_;
+};
+
+}  // namespace quorate::sim
 
 #endif  // QUORATE_SIM_USER_SHELL_FIBER_H_

@@ -1,0 +1,14 @@
+// `mesos restore`.
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_HOSTS_RESTORE_COMMAND_H_
+#define QUORATE_CORE_CLI_COMMANDS_HOSTS_RESTORE_COMMAND_H_
+
+#include "core/cli/commands/session.h"
+
+namespace quorate::cli::commands {
+
+void RestoreCluster(Session& session);
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_HOSTS_RESTORE_COMMAND_H_
