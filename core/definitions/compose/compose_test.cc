@@ -399,6 +399,70 @@ TEST_F(ComposeTest, ReadsTheFilesAndTheProjectThatAreMeant) {
   EXPECT_EQ(Read(""), "");
 }
 
+TEST_F(ComposeTest, TheShellChoosesTheFilesOfVariables) {
+  files_["/shop/.env"] = "A=usual\nB=usual";
+  files_["/ci/one"] = "A=one\nB=one";
+  files_["/ci/two"] = "B=two";
+  load_.working_directory = "/ci";
+  const auto values = [&] {
+    const std::string errors = Web("command: ['${A:-none}', '${B:-none}']");
+    return errors.empty() ? At("web.args") : errors;
+  };
+  load_.environment["COMPOSE_DISABLE_ENV_FILE"] = "false";
+  EXPECT_EQ(values(), "[usual,usual]");
+  load_.environment["COMPOSE_DISABLE_ENV_FILE"] = "perhaps";
+  EXPECT_HAS(values(), "true or false");
+  load_.environment["COMPOSE_DISABLE_ENV_FILE"] = "1";
+  EXPECT_EQ(values(), "[none,none]");
+  load_.environment["COMPOSE_ENV_FILES"] = "one,two";
+  EXPECT_EQ(values(), "[one,two]");
+  load_.environment["COMPOSE_ENV_FILES"] = "three";
+  EXPECT_HAS(values(), "cannot read three");
+  load_.env_files = {"/ci/two"};
+  EXPECT_EQ(values(), "[none,two]");
+}
+
+TEST_F(ComposeTest, ComposeFileDoesNotBringBackAReplacedEnvFile) {
+  files_["/shop/.env"] = "COMPOSE_FILE=development.yml";
+  files_["/shop/prod.env"] = "COMPOSE_FILE=prod/compose.yml";
+  load_.environment["COMPOSE_ENV_FILES"] = "prod.env";
+  EXPECT_EQ(absl::StrJoin(FilesOfDirectory("/shop", files_, load_), " "),
+            "/shop/prod/compose.yml");
+  EXPECT_TRUE(load_.env_files.empty());
+}
+
+TEST_F(ComposeTest, NullRestoresTheCommandOfTheImage) {
+  ASSERT_EQ(Web("cap_add: [NET_ADMIN]"), "");
+  const std::string plain = At("web");
+  files_["/shop/later.yml"] =
+      "services: {web: {command: null, entrypoint: null, cap_add: null}}";
+  load_.files.push_back("/shop/later.yml");
+  ASSERT_EQ(Web("command: [a], entrypoint: [b], cap_add: [NET_ADMIN]"), "");
+  EXPECT_EQ(At("web"), plain);
+}
+
+TEST_F(ComposeTest, ExtendsIsChargedForTheServiceThatItTakes) {
+  std::string own = files_["/shop/base.yml"] = "services:\n";
+  for (int i = 0; i < 500; ++i) {
+    absl::StrAppend(&files_["/shop/base.yml"], "  s", i,
+                    ": {image: i, command: [a, b, '", i, "']}\n");
+    absl::StrAppend(&own, "  s", i, ": {extends: {file: base.yml, service: s",
+                    i, "}}\n");
+  }
+  ASSERT_EQ(Read(own), "");
+  EXPECT_EQ(At("s499.args"), "[a,b,499]");
+}
+
+TEST_F(ComposeTest, AnIncludedProjectExtendsWithItsOwnVariables) {
+  const std::string extends = "extends: {file: base.yml, service: base}";
+  files_["/shop/base.yml"] = "services: {base: {command: ['${A:-outer}']}}";
+  files_["/shop/inc.yml"] = "services: {db: {image: i, " + extends + "}}";
+  files_["/shop/inc.env"] = "A=inner";
+  ASSERT_EQ(Web(extends, "include: [{path: inc.yml, env_file: inc.env}]"), "");
+  EXPECT_EQ(At("web.args"), "[outer]");
+  EXPECT_EQ(At("db.args"), "[inner]");
+}
+
 TEST_F(ComposeTest, TakesRarerForms) {
   files_["/shop/lib.yml"] = "services: {empty: }";
   files_["/shop/inc.yml"] = "secrets: {k: {environment: K}}";

@@ -36,16 +36,17 @@ void JoinLists(const std::string& key, Node& later, Node& earlier) {
 void MergeMember(const std::string& key, Node& later, Node& earlier) {
   const bool merges = later.merging == Node::Merging::kMerge &&
                       earlier.merging != Node::Merging::kReset;
-  if (merges && later.is_null() && (earlier.is_map() || earlier.is_list()))
-    return;
+  // A command is one value, so null replaces it too, and restores the image's.
+  const bool joins =
+      earlier.is_list() && !IsOneOf(key, {"command", "entrypoint", "test"});
+  if (merges && later.is_null() && (earlier.is_map() || joins)) return;
   const bool is_other_driver = key == "logging" && later["driver"].is_text() &&
                                earlier["driver"].is_text() &&
                                later["driver"].text != earlier["driver"].text;
   if (merges && later.is_map() && earlier.is_map() && !is_other_driver) {
     for (auto& [name, member] : later.members)
       MergeMember(name, member, earlier.members[name]);
-  } else if (merges && later.is_list() && earlier.is_list() &&
-             !IsOneOf(key, {"command", "entrypoint", "test"})) {
+  } else if (merges && later.is_list() && joins) {
     JoinLists(key, later, earlier);
   } else {
     earlier = std::move(later);

@@ -1,7 +1,9 @@
 #include "core/definitions/compose/project.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -55,8 +57,7 @@ class Loader {
     project_.directory = DirectoryOf(options_.files.front());
     const std::string* home = LookupIn(options_.environment)("HOME");
     project_.home = AbsolutePath("/", home == nullptr ? "/root" : *home);
-    project_.variables = WithEnvFiles(options_.environment, project_.directory,
-                                      options_.env_files, Node());
+    project_.variables = VariablesIn(project_.directory);
     ChooseName();
     const std::string first = BaseName(options_.files.front());
     if (!IsOneOf(Cut(first, ".").first, {"compose", "docker-compose"}))
@@ -81,8 +82,36 @@ class Loader {
   }
 
   Variables VariablesIn(const std::string& directory) {
-    return WithEnvFiles(options_.environment, directory, options_.env_files,
+    return WithEnvFiles(options_.environment,
+                        ChosenEnvFiles().value_or(UsualEnvFiles(directory)),
                         Node());
+  }
+
+  // The files that the user has chosen instead of .env, which may be none. Only
+  // the shell's variables count, because the others come from these files.
+  std::optional<std::vector<std::string>> ChosenEnvFiles() {
+    if (!options_.env_files.empty()) return options_.env_files;
+    const auto variable = [&](const std::string& name) {
+      const std::string* value = LookupIn(options_.environment)(name);
+      return value == nullptr ? "" : *value;
+    };
+    std::vector<std::string> paths =
+        absl::StrSplit(variable("COMPOSE_ENV_FILES"), ',', absl::SkipEmpty());
+    for (std::string& path : paths)
+      path = AbsolutePath(options_.working_directory, path);
+    if (!paths.empty()) return paths;
+    const std::string disabled =
+        absl::AsciiStrToLower(variable("COMPOSE_DISABLE_ENV_FILE"));
+    if (IsOneOf(disabled, {"", "0", "f", "false"})) return std::nullopt;
+    if (!IsOneOf(disabled, {"1", "t", "true"}))
+      report_.Refuse(Node(), "set COMPOSE_DISABLE_ENV_FILE to true or false");
+    return paths;
+  }
+
+  std::vector<std::string> UsualEnvFiles(const std::string& directory) const {
+    const std::string path = AbsolutePath(directory, ".env");
+    if (files_.KindOf(path) != Files::Kind::kFile) return {};
+    return {path};
   }
 
  private:
@@ -168,11 +197,9 @@ class Loader {
     return node;
   }
 
-  Variables WithEnvFiles(Variables variables, const std::string& directory,
-                         std::vector<std::string> paths, const Node& user) {
-    const std::string usual = AbsolutePath(directory, ".env");
-    if (paths.empty() && files_.KindOf(usual) == Files::Kind::kFile)
-      paths = {usual};
+  Variables WithEnvFiles(Variables variables,
+                         const std::vector<std::string>& paths,
+                         const Node& user) {
     Node values;
     for (const std::string& path : paths)
       interpolator_.ReadEnvFile(ReadText(path, user), LookupIn(variables),
@@ -336,6 +363,21 @@ class Loader {
     return report_.ok();
   }
 
+  // The file that `extends` names. Many services may extend one file, so it is
+  // loaded again only for an included project with other variables.
+  const Node& BaseFile(const Node& extends, const Scope& scope) {
+    if (scope.variables != base_variables_) {
+      base_variables_ = scope.variables;
+      base_files_.clear();
+    }
+    const auto [file, is_new] = base_files_.try_emplace(extends["file"].text);
+    if (is_new) {
+      for (Node& each : LoadDocuments(file->first, scope, extends))
+        Merge(std::move(each), file->second);
+    }
+    return file->second;
+  }
+
   Node Extended(const Node& service, const Node& document, const Scope& scope) {
     const Node& extends = service["extends"];
     if (!Charge(service)) return {};
@@ -344,12 +386,7 @@ class Loader {
       return service;
     const std::string& path = extends["file"].text;
     const Scope inner = {DirectoryOf(path), scope.variables, scope.depth + 1};
-    Node other;
-    if (!path.empty()) {
-      for (Node& each : LoadDocuments(path, inner, extends))
-        Merge(std::move(each), other);
-    }
-    const Node& home = path.empty() ? document : other;
+    const Node& home = path.empty() ? document : BaseFile(extends, inner);
     const Node& base = home["services"][extends["service"].text];
     if (!home["services"].members.contains(extends["service"].text) &&
         report_.ok()) {
@@ -387,8 +424,9 @@ class Loader {
     const auto named = PathsIn(entry["project_directory"], scope);
     const std::string directory =
         named.empty() ? DirectoryOf(paths[0]) : named[0];
-    const Variables variables = WithEnvFiles(
-        scope.variables, directory, PathsIn(entry["env_file"], scope), entry);
+    std::vector<std::string> env_files = PathsIn(entry["env_file"], scope);
+    if (env_files.empty()) env_files = UsualEnvFiles(directory);
+    const Variables variables = WithEnvFiles(scope.variables, env_files, entry);
     Node other =
         LoadFiles(paths, {directory, variables, scope.depth + 1}, entry);
     for (auto& [section, entries] : other.members) {
@@ -438,6 +476,8 @@ class Loader {
   Report& report_;
   Interpolator interpolator_;
   Project project_;
+  std::map<std::string, Node> base_files_;  // By path.
+  Variables base_variables_;  // They were substituted in `base_files_`.
   size_t reads_ = 0;
   size_t bytes_ = 0;
   size_t values_ = 0;
@@ -487,8 +527,8 @@ std::vector<std::string> FilesOfDirectory(const std::string& directory,
   std::vector<std::string> usual = DefaultFiles(directory, files);
   if (files.KindOf(directory) != Files::Kind::kDirectory) return usual;
   Report reported_by_load;
-  Variables variables =
-      Loader(options, files, reported_by_load).VariablesIn(directory);
+  Loader loader(options, files, reported_by_load);
+  Variables variables = loader.VariablesIn(directory);
   // The shell's variable must not take over a directory of other definitions.
   if (variables["COMPOSE_FILE"].empty() ||
       (usual.empty() && directory != options.working_directory &&
@@ -498,11 +538,10 @@ std::vector<std::string> FilesOfDirectory(const std::string& directory,
   std::vector<std::string> named = absl::StrSplit(
       variables["COMPOSE_FILE"], separator.empty() ? ":" : separator);
   for (std::string& path : named) path = AbsolutePath(directory, path);
-  if (!options.env_files.empty() || DirectoryOf(named.front()) == directory)
+  if (loader.ChosenEnvFiles() || DirectoryOf(named.front()) == directory)
     return named;
   for (const std::string& place : {DirectoryOf(named.front()), directory}) {
-    const std::string path = AbsolutePath(place, ".env");
-    if (files.KindOf(path) == Files::Kind::kFile)
+    for (const std::string& path : loader.UsualEnvFiles(place))
       options.env_files.push_back(path);
   }
   return named;
