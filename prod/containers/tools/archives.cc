@@ -26,7 +26,6 @@ std::string Relative(const char* name) {
 }  // namespace
 
 absl::StatusOr<ArchiveReader> ArchiveReader::Open(int fd, Format format) {
-  setlocale(LC_CTYPE, "C.UTF-8");
   ArchiveReader reader;
   archive* handle = reader.get();
   archive_read_support_filter_gzip(handle);
@@ -46,6 +45,12 @@ absl::StatusOr<ArchiveReader> ArchiveReader::Open(int fd, Format format) {
   if (archive_read_open_fd(handle, fd, kBlockBytes) != ARCHIVE_OK) {
     return ArchiveError(handle, "cannot read the archive");
   }
+  // In a UTF-8 locale, libarchive composes the Unicode of names, which renames
+  // files. In "C" it keeps the bytes of a tar's names, but loses those of a
+  // zip. Before the first entry, only its support for encryption reveals a zip.
+  const bool is_zip =
+      archive_read_format_capabilities(handle) != ARCHIVE_READ_FORMAT_CAPS_NONE;
+  setlocale(LC_CTYPE, is_zip ? "C.UTF-8" : "C");
   return reader;
 }
 
@@ -60,7 +65,7 @@ absl::StatusOr<archive_entry*> ArchiveReader::Next() {
   archive_entry* entry = nullptr;
   const int result = archive_read_next_header(get(), &entry);
   if (result == ARCHIVE_EOF) return nullptr;
-  // A warning is about a name that is not UTF-8, whose bytes are kept.
+  // A warning is about a name outside the locale, whose bytes are kept.
   if (result != ARCHIVE_OK &&
       (result != ARCHIVE_WARN || archive_entry_pathname(entry) == nullptr)) {
     return ArchiveError(get(), "cannot read the archive");

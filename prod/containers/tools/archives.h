@@ -25,7 +25,7 @@ class ArchiveReader {
   };
 
   // Reads from `fd`, which may be compressed with gzip, bzip2, xz or zstd.
-  // Switches the process to a UTF-8 locale, for the names of entries.
+  // Changes the process's locale, so that the names in a tar keep their bytes.
   static absl::StatusOr<ArchiveReader> Open(int fd, Format format);
 
   // Null at the end. Leading slashes and "./" are removed from the entry's

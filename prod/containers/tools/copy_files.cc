@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <clocale>
 #include <filesystem>
 #include <memory>
 
@@ -208,8 +207,7 @@ absl::Status KeepOnlyFileCapabilities() {
 absl::Status EnterContainerFiles(const std::string& rootfs) {
   struct stat wanted;
   if (stat(rootfs.c_str(), &wanted) != 0) return ErrnoStatus(errno, rootfs);
-  // The C library must load neither of these from the container.
-  setlocale(LC_CTYPE, "C.UTF-8");
+  // The C library must not load character sets from the container.
   iconv_close(iconv_open("UTF-16LE", "ISO-8859-1"));
   std::error_code error;
   // The agent knows no pid of a container that has a terminal.
