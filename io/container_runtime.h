@@ -48,6 +48,7 @@ struct RuntimeHost {
   uint64_t max_open_files = 0;
   bool lacks_x32 = false;  // The kernel has no system calls of the x32 ABI.
   std::string apparmor_profile = {};  // For all containers; empty for none.
+  bool counts_swap = false;           // Cgroups can limit the use of swap.
 };
 
 class ContainerRuntime {

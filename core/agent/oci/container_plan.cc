@@ -222,6 +222,18 @@ void PlanSysctls(ContainerPlan* plan) {
   sysctls.emplace("net.ipv4.ping_group_range", "0 2147483647");
 }
 
+// Docker allows as much swap as memory, so that a leak cannot fill the host's
+// swap. A runtime fails if the kernel lacks that limit.
+void PlanDefaultSwap(const Launch& launch, const io::RuntimeHost& host,
+                     OciContainer& oci) {
+  if (!host.counts_swap || !oci.memory_bytes.has_value() ||
+      !launch_spec::IsDockerType(launch.config.container))
+    return;
+  const auto executor = static_cast<uint64_t>(
+      launch.config.executor_cpus > 0 ? kExecutorMemory * (1 << 20) : 0);
+  oci.memory_swap_bytes = 2 * *oci.memory_bytes - executor;
+}
+
 // `memory-swap` counts the task's memory, whereas the container's limit also
 // has room for the executor. The container gets the swap that was meant.
 absl::Status PlanSwap(const Launch& launch, ContainerPlan* plan) {
@@ -249,10 +261,13 @@ absl::Status PlanSwap(const Launch& launch, ContainerPlan* plan) {
 
 // The limits are enforced further up. They are repeated on the container's own
 // cgroup, where programs such as the JVM look for them, unless they can change.
-absl::Status PlanCgroup(const Launch& launch, ContainerPlan* plan) {
+absl::Status PlanCgroup(const Launch& launch, const io::RuntimeHost& host,
+                        ContainerPlan* plan) {
   OciContainer& oci = plan->oci;
   oci.cgroup = "runc-" + launch.config.id;
-  oci.pids_limit = plan->parameters.pids_limit;
+  // To Docker, 0 means no limit, whereas runc 1.4 then allows one process.
+  if (const std::optional<int64_t>& pids = plan->parameters.pids_limit)
+    oci.pids_limit = *pids > 0 ? *pids : -1;
   const bool is_task = launch.config.kind == ContainerConfig::Kind::kTask;
   if (launch.parent != nullptr || is_task) {
     const io::ContainerLimits& limits =
@@ -275,6 +290,7 @@ absl::Status PlanCgroup(const Launch& launch, ContainerPlan* plan) {
       oci.cpu_weight = oci.cpu_quota ? std::optional(1.0) : std::nullopt;
     }
   }
+  if (!plan->parameters.memory_swap_bytes) PlanDefaultSwap(launch, host, oci);
   return PlanSwap(launch, plan);
 }
 
@@ -410,7 +426,7 @@ absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
   PlanRlimits(launch, host, &plan);
   PlanSysctls(&plan);
   RETURN_IF_ERROR(PlanEnvFiles(launch, options, &plan));
-  RETURN_IF_ERROR(PlanCgroup(launch, &plan));
+  RETURN_IF_ERROR(PlanCgroup(launch, host, &plan));
   RETURN_IF_ERROR(PlanUser(options, &plan));
 
   OciContainer& oci = plan.oci;

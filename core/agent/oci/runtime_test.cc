@@ -89,6 +89,34 @@ TEST_F(ContainerPlanTest, AppArmorOrElseSeccompGuardsSocketcall) {
   EXPECT_EQ(plan("ours").oci.apparmor_profile, "ours-open");
 }
 
+TEST_F(ContainerPlanTest, APidsLimitOfZeroIsNoLimit) {
+  for (const auto& [given, limit] :
+       {std::pair("0", -1), std::pair("-2", -1), std::pair("1", 1)}) {
+    launch_.config.container.clear_docker();
+    AddParameter("pids-limit", given);
+    EXPECT_EQ(Plan()->oci.pids_limit, limit) << given;
+  }
+}
+
+TEST_F(ContainerPlanTest, DockerAllowsAsMuchSwapAsMemory) {
+  const auto total = [this](bool counts_swap) {
+    return PlanContainer(launch_, {}, {.counts_swap = counts_swap})
+        .value()
+        .oci.memory_swap_bytes;
+  };
+  launch_.config.kind = ContainerConfig::Kind::kTask;
+  launch_.config.executor_cpus = 0.1;
+  EXPECT_EQ(total(true), std::nullopt);
+  launch_.isolation.limits.memory_bytes = (64 + 32) << 20;
+  EXPECT_EQ(total(true), (64 + 32 + 64) << 20);
+  EXPECT_EQ(total(false), std::nullopt);
+  AddParameter("memory-swap", "-1");
+  EXPECT_EQ(total(true), std::nullopt);
+  launch_.config.container.clear_docker();
+  launch_.config.container.set_type(ContainerInfo::MESOS);
+  EXPECT_EQ(total(true), std::nullopt);
+}
+
 TEST_F(ContainerPlanTest, AnEntrypointParameterDropsTheImagesCmd) {
   AddParameter("entrypoint", "own");
   EXPECT_THAT(Plan()->oci.arguments, ElementsAre("own"));

@@ -1,6 +1,7 @@
 #include "prod/containers/runc/runc.h"
 
 #include <fcntl.h>
+#include <glob.h>
 #include <glog/logging.h>
 #include <linux/magic.h>
 #include <linux/openat2.h>
@@ -88,6 +89,17 @@ bool HasAppArmorProfile() {
                      "\n" + ReadAll(list.get(), kMaxFileBytes).value_or(""),
                      absl::StrCat("\n", kAppArmorProfile,
                                   launch_spec::kOpenProfileSuffix, " ("));
+}
+
+// The root of cgroup v2 has no limits, so its children are searched too.
+bool KernelCountsSwap() {
+  glob_t found = {};
+  const int result = glob(
+      "/sys/fs/cgroup/{memory/memory.memsw.limit_in_bytes,"
+      "memory.swap.max,*/memory.swap.max}",
+      GLOB_BRACE | GLOB_NOSORT, nullptr, &found);
+  globfree(&found);
+  return result == 0;
 }
 
 std::string Hostname() {
@@ -210,6 +222,7 @@ class Runc final : public io::ContainerRuntime {
     status.Update(FindTool(host_.init_program).status());
     if (!status.ok()) return status;
     io::RuntimeHost host = host_;
+    host.counts_swap = KernelCountsSwap();
     if (HasAppArmorProfile()) host.apparmor_profile = kAppArmorProfile;
     return host;
   }
