@@ -29,8 +29,4 @@ absl::StatusOr<std::string> LocalHost::AbsolutePath(const std::string& path) {
   return "/" + absl::StrJoin(names, "/");
 }
 
-bool LocalHost::Exists(const std::string& path) {
-  return disk().RealPath(path).ok();
-}
-
 }  // namespace quorate::io

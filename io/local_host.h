@@ -74,7 +74,7 @@ class Units {
   // These four may be repeated. Stop returns once the programs have ended.
   virtual absl::Status Start(const Names& names) = 0;
   virtual absl::Status Stop(const Names& names) = 0;
-  // These also decide durably whether each boot starts the units.
+  // These decide durably whether each boot starts the units, and no more.
   virtual absl::Status Enable(const Names& names) = 0;
   virtual absl::Status Disable(const Names& names) = 0;
 
@@ -117,8 +117,8 @@ class LocalHost {
   // ---- Files. Paths are absolute, and errors are as for Disk. ----
 
   virtual Disk& disk() = 0;
-  // Follows links, unlike Disk::Stat.
-  bool Exists(const std::string& path);
+  // Follows links, unlike Disk::Stat, and also those to a pipe.
+  virtual bool Exists(const std::string& path) = 0;
   // Reads a small file, which may be a pipe or in /proc. The path may be
   // relative.
   virtual absl::StatusOr<std::string> ReadFile(const std::string& path) = 0;

@@ -151,13 +151,12 @@ TEST_P(UnitsContract, EachNameHasAState) {
 
 TEST_P(UnitsContract, EachChangeMayBeRepeated) {
   GetParam()([](const HostUnderTest& on) {
-    bool runs = false;
     for (const auto change :
-         {&Units::Start, &Units::Stop, &Units::Enable, &Units::Disable}) {
-      runs = !runs;
+         {&Units::Enable, &Units::Start, &Units::Disable, &Units::Stop}) {
       for (int i = 0; i < 2; ++i) {
         EXPECT_OK((on.host.units().*change)({on.unit}));
-        EXPECT_EQ(Runs(on), runs);
+        EXPECT_EQ(Runs(on),
+                  change == &Units::Start || change == &Units::Disable);
       }
     }
   });

@@ -348,5 +348,19 @@ SCENARIO(Canary, AForcedChangeNeverSpreadsAVersionThatWasNotPromoted) {
   EXPECT_NOW(c.Get("/v2/apps/web")["app"]["env"]["V"].AsString() == "1");
 }
 
+SCENARIO(Canary, ARestoredVersionThatWasNeverPromotedGetsCanaries) {
+  MarathonCluster c(world);
+  const std::string first = c.Put("/web", WithCanary(1));
+  EXPECT_SOON(c.Succeeded(first), 30s);
+  c.Put("/web", WithCanary(2));
+  const std::string second(c.Get("/v2/apps/web")["app"]["version"].AsString());
+  c.Put("/web", WithCanary(3), "?force=true");
+  EXPECT_SOON(IsHeld(c) && c.Count("/web", "3") == 1, 1min);
+  c.Put("/web", WithCanary(2), "?force=true&restores=" + second);
+  world.RunFor(1min);
+  EXPECT_NOW(IsHeld(c) && c.Count("/web", "1") == 3 &&
+             c.Count("/web", "2") == 1);
+}
+
 }  // namespace
 }  // namespace quorate::scenarios

@@ -68,6 +68,25 @@ SCENARIO(Hosts, AnInterruptedCommandIsFinishedByRepeatingIt) {
   LoseAndRestore(world, c, /*agents_are_lost=*/false);
 }
 
+// Among these steps is the one between moving the keys away and deleting them.
+SCENARIO(Hosts, ALeaveIsFinishedAfterEachOfItsLastSteps) {
+  JoinedCluster c(world);
+  JoinedHost& host = c.Add(Role::kAgent);
+  c.Remove(host, /*may_split=*/true);
+  c.Repeat("the host has begun to leave",
+           [&] { return host.Install({{"host/leaving", ""}}); });
+  const auto disk = sim::FileSystem::Copy(*host.files().root());
+  for (uint64_t call = 1; !world.failure(); ++call) {
+    host.LosePower();
+    host.files().Replace(sim::FileSystem::Copy(*disk));
+    host.StartUnits();
+    const sim::CommandExit exit = host.Mesos("leave", {.at_disk_call = call});
+    c.Finish(host, "leave", "is in no cluster");
+    c.ExpectCleared(host);
+    if (exit.status.ok()) return;
+  }
+}
+
 }  // namespace
 
 void LoseAndRestore(sim::World& world, JoinedCluster& c, bool agents_are_lost) {

@@ -399,8 +399,8 @@ std::vector<Definition> ComposeDeploy::Translate(bool strict, bool dry_run) {
         "; to leave it out, name the latter with 'mesos follow --path'"));
   if (guesses_files_ && !print_) RequireSameFiles(session_, project_);
   CheckImportsAreMounted();
-  options_.origin = Printable(
-      absl::StrCat(session_.shell().HostName(), ":", project_.directory));
+  options_.origin =
+      Printable(absl::StrCat(session_.host().Name(), ":", project_.directory));
   // A follower's directory says nothing to users.
   if (load_.environment.contains("QUORATE_ORIGIN"))
     options_.origin = Printable(load_.environment.at("QUORATE_ORIGIN"));

@@ -180,8 +180,8 @@ std::string NameOrLocalProject(Session& session,
   const auto group = session.AskMarathon<compose::DeployedProject>(
       {.target = "/v2/groups" + id});
   if (absl::IsNotFound(group.status())) return id;
-  const std::string here = Printable(
-      absl::StrCat(session.shell().HostName(), ":", project->directory));
+  const std::string here =
+      Printable(absl::StrCat(session.host().Name(), ":", project->directory));
   for (const compose::DeployedApp& app : session.Check(group).apps) {
     if (app.origin.empty() || app.origin == here) continue;
     session.Fail(

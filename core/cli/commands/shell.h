@@ -140,7 +140,6 @@ class Shell {
   virtual const UserFiles& files() = 0;
   // Returns the variables and the working directory, and no files yet.
   virtual absl::StatusOr<compose::LoadOptions> LoadOptions() = 0;
-  virtual std::string HostName() = 0;
   // Returns "REPOSITORY@sha256:...". An empty `builder` is buildah or docker.
   virtual absl::StatusOr<std::string> BuildAndPush(
       const std::string& builder, const std::string& repository,

@@ -42,6 +42,14 @@ void RestoreConfig(const RunSpec& kept, Change& change) {
           : Restored::Config::kEarlier;
 }
 
+void UpgradeFrom(const RunSpecPtr& running, Change& change) {
+  SpecChange& entry = change.specs.at(running->id);
+  if (entry.after->config <= running->config) return;
+  entry.before = running;
+  if (change.GoesBack(running->id))
+    change.restored[running->id].config = Restored::Config::kUndone;
+}
+
 void Append(const Change& later, Change& change) {
   change.version = later.version;
   for (const auto& [id, entry] : later.specs) {

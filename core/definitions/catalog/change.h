@@ -112,6 +112,10 @@ struct Change {
 // so that its surviving instances count as up to date.
 void RestoreConfig(const RunSpec& kept, Change& change);
 
+// Lets the entry of `running->id` start from that definition, which still runs
+// in place of the entry's own. It does nothing unless the result is an upgrade.
+void UpgradeFrom(const RunSpecPtr& running, Change& change);
+
 // Extends `change` with the `later` change that was made to its result.
 void Append(const Change& later, Change& change);
 

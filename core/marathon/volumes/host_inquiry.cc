@@ -18,7 +18,8 @@ HostInquiry::HostInquiry(const TransferContext& context, AgentPtr agent,
 absl::Status HostInquiry::PollOrFail() {
   constexpr io::Duration kPause = std::chrono::milliseconds(500);
   // A refused question may have overtaken the creation of its volume or task.
-  if (Poll(refused() ? kPause / 10 : kPause)) return absl::OkStatus();
+  if (Poll(refused() && !awaits_answer() ? kPause / 10 : kPause))
+    return absl::OkStatus();
   return client::Because(
       client::Causes{client::kSilentHostCode, "host=" + agent_->name()},
       absl::UnavailableError(

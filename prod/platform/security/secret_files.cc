@@ -67,10 +67,6 @@ absl::Status CreateFile(const std::string& path, absl::string_view content,
   return absl::OkStatus();
 }
 
-absl::Status ReplaceFile(const std::string& path, const std::string& content) {
-  return ReplaceFileOrCreate(path, content, 0644);
-}
-
 absl::Status ReplaceFileOrCreate(const std::string& path,
                                  absl::string_view content, mode_t mode) {
   struct stat old = {};

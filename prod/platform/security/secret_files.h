@@ -27,9 +27,7 @@ absl::StatusOr<std::string> ReadSecretFile(const std::string& path);
 absl::Status CreateFile(const std::string& path, absl::string_view content,
                         mode_t mode = 0600);
 // Replaces the file atomically and durably, and keeps its owner and mode. One
-// that was missing becomes readable for all. `path` is absolute.
-absl::Status ReplaceFile(const std::string& path, const std::string& content);
-// The same, but one that was missing gets `mode`.
+// that was missing gets `mode`. `path` is absolute.
 absl::Status ReplaceFileOrCreate(const std::string& path,
                                  absl::string_view content, mode_t mode);
 // Checks that the file can be appended to. A new one is for its owner only.

@@ -35,6 +35,33 @@ Interruption DrawInterruption(io::Random& random) {
   return end;
 }
 
+// The first key or log that the wrong users could read, or its program could
+// not.
+std::string FirstMisownedPath(JoinedHost& host) {
+  const auto group_of = [](const FileSystem::Node& node) {
+    return node.user_and_group ? node.user_and_group->second : "root";
+  };
+  const auto keys = *host.files().Find(hosts::kDefaultDirectory, true);
+  for (const auto& [name, node] : keys->children) {
+    if (node->type != io::FileInfo::Type::kDirectory) continue;
+    const std::string group =
+        name == "master"                                    ? "mesos"
+        : name == "users"                                   ? "mesos-logins"
+        : name == "chronos" || name.starts_with("marathon") ? name
+                                                            : "root";
+    if (group_of(*node) != group ||
+        node->mode != (group == "root" ? 0700 : 02750))
+      return name;
+  }
+  if (!host.files().Find("/root/cluster.backup", true).ok()) return "";
+  for (const std::string name : {"mesos-master", "marathon", "chronos"}) {
+    const std::string log = "/var/lib/" + name + "/replicated_log";
+    const auto node = host.files().Find(log, true);
+    if (!node.ok() || !name.starts_with(group_of(**node))) return log;
+  }
+  return "";
+}
+
 // The first file at or below `node`, or "".
 std::string FirstFile(const FileSystem::Node& node, const std::string& path) {
   if (node.type != io::FileInfo::Type::kDirectory)
@@ -121,6 +148,9 @@ void JoinedCluster::Admit(JoinedHost& host, Role role) {
       client::DecodeText<hosts::Identity>(HostFile(host, hosts::kIdentityFile));
   if (!identity.ok())
     return world_.Fail(host.name() + " has lost its identity");
+  if (const std::string path = FirstMisownedPath(host); !path.empty())
+    world_.Fail(absl::StrCat("on ", host.name(), ", ", path,
+                             " has the wrong owner or mode"));
   host.identity = *identity;
   host.role = role;
   if (std::ranges::count(members_, &host) == 0) members_.push_back(&host);
@@ -323,6 +353,10 @@ void JoinedCluster::Leave(JoinedHost& host) {
   Finish(host, is_master ? "leave" : "leave --force", "is in no cluster");
   std::erase(members_, &host);
   host.role.reset();
+  ExpectCleared(host);
+}
+
+void JoinedCluster::ExpectCleared(JoinedHost& host) {
   if (world_.failure()) return;
   host.LosePower();
   host.StartUnits();

@@ -73,8 +73,10 @@ class JoinedCluster {
 
   void Join(JoinedHost& host, const hosts::JoinToken& token);
   JoinedHost& Add(hosts::Role role);
-  // Runs `mesos leave`, and fails the run unless the host is cleared for good.
+  // Runs `mesos leave`, and then ExpectCleared.
   void Leave(JoinedHost& host);
+  // Fails the run if the host has keys, settings or data after a power cut.
+  void ExpectCleared(JoinedHost& host);
   // All master hosts, and with `agents_are_lost` all others, are destroyed. A
   // new one restores `backup`, and the agents join it.
   JoinedHost& Restore(const std::string& backup, bool agents_are_lost);

@@ -92,7 +92,6 @@ absl::Status ModelUnits::Enable(const Names& names) {
   io::Disk& disk = shell_.host().disk();
   for (const std::string& name : names)
     RETURN_IF_ERROR(disk.Symlink(name, LinkOfUnit(name)));
-  RETURN_IF_ERROR(Start(names));
   return disk.SyncDirectory(kWantedUnits);
 }
 
@@ -103,7 +102,6 @@ absl::Status ModelUnits::Disable(const Names& names) {
     if (disk.Stat(LinkOfUnit(name)).ok())
       RETURN_IF_ERROR(disk.Remove(LinkOfUnit(name)));
   }
-  RETURN_IF_ERROR(Stop(names));
   return disk.SyncDirectory(kWantedUnits);
 }
 

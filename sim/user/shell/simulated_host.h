@@ -36,6 +36,9 @@ class SimulatedHost final : public io::LocalHost, private io::Programs {
   bool IsShortOfCpu() override { return false; }
 
   io::Disk& disk() override { return process_.disk(); }
+  bool Exists(const std::string& path) override {
+    return disk().RealPath(path).ok();
+  }
   absl::StatusOr<std::string> ReadFile(const std::string& path) override;
   absl::Status WriteFile(const std::string& path, absl::string_view content,
                          uint32_t mode) override;

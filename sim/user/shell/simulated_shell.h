@@ -39,7 +39,6 @@ class SimulatedShell : public cli::commands::Shell {
   absl::StatusOr<cli::compose::LoadOptions> LoadOptions() override {
     return cli::compose::LoadOptions();
   }
-  std::string HostName() override { return host_.Name(); }
   absl::StatusOr<std::string> BuildAndPush(
       const std::string&, const std::string&,
       const cli::compose::Build&) override {

@@ -240,6 +240,7 @@ void ScheduleBackups(Session& session, const BackupSchedule& schedule,
                      : UnixSeconds(session);
   TakeScheduledBackup(session, stored, write);
   RequireOk(session, session.host().units().Enable({kBackupTimer}));
+  RequireOk(session, session.host().units().Start({kBackupTimer}));
   WarnOfOwnDisk(session, stored);
   session.Progress(
       "This host now repeats the backup; see 'mesos backup --schedule'.");
@@ -302,7 +303,6 @@ void UnscheduleBackups(Session& session) {
   const StoredSchedule schedule = ReadSchedule(session);
   // The timer runs on, since the cluster may get a schedule of its own.
   RequireOk(session, session.host().units().Disable({kBackupTimer}));
-  RequireOk(session, session.host().units().Start({kBackupTimer}));
   RequireOk(session, RemoveDurably(session.host(), KeyPath(kScheduleFile)));
   session.Show(json::Value(json::Value::Object{}),
                {"This host takes no more backups. Its files stay in " +

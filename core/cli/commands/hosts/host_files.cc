@@ -16,7 +16,6 @@ namespace quorate::cli::commands {
 namespace {
 
 constexpr char kLockFile[] = "/run/mesos-host.lock";
-constexpr char kDraftKeys[] = "/etc/mesos-security.draft";
 // What the work directories held before a trial. A null byte ends each path.
 constexpr char kBeforeTrialFile[] = "host/before-trial";
 // The master, Marathon and Chronos are in it, and read the same logins.

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/text/table.h"
@@ -107,8 +108,8 @@ LocalMember RequireMember(Session& session) {
   return *std::move(member);
 }
 
-// The last step of a command may have been interrupted.
 bool FinishRemovalOfKeys(Session& session) {
+  if (!session.host().Exists(kDraftKeys)) return false;
   const auto lock = session.Check(LockHost(session.host()));
   return session.Check(RemoveDraftKeys(session.host()));
 }
@@ -220,7 +221,10 @@ void LeaveCluster(Session& session) {
   const std::optional<LocalMember> member =
       session.Check(ReadLocalMember(session.host()));
   std::string result;
-  if (!member && words.empty() && FinishRemovalOfKeys(session)) {
+  // The last step of an earlier command may have been interrupted.
+  if (!member && session.host().IsRoot() && FinishRemovalOfKeys(session) &&
+      (words.empty() ||
+       words[0] == absl::AsciiStrToLower(session.host().Name()))) {
     result = "This host is in no cluster. Its remaining keys are deleted.";
   } else if (trial) {
     result = EndTrialHere(session);

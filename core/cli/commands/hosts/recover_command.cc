@@ -221,7 +221,9 @@ absl::StatusOr<std::vector<std::string>> FormerMasters(Session& session,
     const auto list =
         client::DecodeText<client::HostList>(cluster.Ask({.target = "/hosts"}));
     RETURN_IF_ERROR(list.status());
-    const auto members = SurvivingMaster(session).masters;
+    const auto members = session.Check(ReadLocalMember(session.host()))
+                             .value_or(LocalMember())
+                             .masters;
     names.clear();
     for (const client::JoinedHost& host : list->hosts) {
       if (host.ip == ip && !host.knows_masters)

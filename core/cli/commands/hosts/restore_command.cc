@@ -144,7 +144,7 @@ void ShowPauses(Session& session, const OpenedBackup& opened) {
 }
 
 void RequireOldMastersOff(Session& session, const OpenedBackup& opened,
-                          const std::optional<Shell::TlsFiles>& trust) {
+                          io::Environment& environment) {
   OldMasterSurvey::Options options{.kind = opened.kind};
   // Another server may have the old address, so only --credential is sent.
   if (std::ranges::any_of(session.arguments(), [](const std::string& word) {
@@ -154,11 +154,10 @@ void RequireOldMastersOff(Session& session, const OpenedBackup& opened,
   for (const io::InterfaceAddress& each :
        session.Check(session.host().Addresses()))
     options.own_addresses.insert(each.ip);
-  const auto environment = session.shell().NewTlsEnvironment(trust);
   std::optional<OldMasterSurvey> survey;
   const auto found = session.Await<OldMasterSurvey::Findings>([&](auto done) {
-    survey.emplace(environment->clock(), environment->network(),
-                   opened.registry, options, done);
+    survey.emplace(environment.clock(), environment.network(), opened.registry,
+                   options, done);
   });
   for (const std::string& each : found.warnings) session.Note(each);
   if (!found.refusal.ok()) session.Fail(found.refusal.message());
@@ -200,7 +199,9 @@ void RestoreByHand(Session& session, OpenedBackup& opened,
         "give the trial's programs their own --zk, --master and peers, and "
         "none of the original's");
   }
-  RequireOldMastersOff(session, opened, {});
+  RequireOldMastersOff(
+      session, opened,
+      *session.Check(session.shell().NewEnvironment(/*force_tls=*/false, "")));
   const absl::Status written = WriteMastersLog(session, opened, work_dir);
   if (!written.ok()) session.Fail(written.message());
   std::vector<std::string> lines = {"restored the masters' registry to " +
@@ -306,7 +307,9 @@ hosts::SharedFiles KeysToRestore(Session& session, const OpenedBackup& opened,
   const std::string authority = absl::StrCat(kDownloadDirectory, "/ca.pem");
   RequireStep(session, session.host().WriteFile(
                            authority, shared.authority.certificate, 0644));
-  RequireOldMastersOff(session, opened, Shell::TlsFiles{authority});
+  RequireOldMastersOff(
+      session, opened,
+      *session.shell().NewTlsEnvironment(Shell::TlsFiles{authority}));
   return shared;
 }
 

@@ -86,7 +86,8 @@ absl::StatusOr<std::vector<UnitState>> ReadUnits(Session& session,
 }
 
 absl::Status StartUnits(Session& session, hosts::Role role) {
-  absl::Status started = session.host().units().Enable(UnitNames(role));
+  RETURN_IF_ERROR(session.host().units().Enable(UnitNames(role)));
+  absl::Status started = session.host().units().Start(UnitNames(role));
   if (started.ok()) return started;
   const auto units = ReadUnits(session, role);
   RETURN_IF_ERROR(units.status());
@@ -101,6 +102,7 @@ absl::Status StartUnits(Session& session, hosts::Role role) {
 
 absl::Status StopUnits(Session& session, hosts::Role role) {
   RETURN_IF_ERROR(session.host().units().Disable(UnitNames(role)));
+  RETURN_IF_ERROR(session.host().units().Stop(UnitNames(role)));
   RETURN_IF_ERROR(EndContainers(session));
   if (!session.host().Exists(kNetworkRemoval)) return absl::OkStatus();
   RETURN_IF_ERROR(RemoveTaskDevices(session));

@@ -58,7 +58,9 @@ answers::Transfer CopyThroughTask(Session& session, TaskSession& remote,
 
 bool IsDirectoryToImport(Session& session, const std::string& source) {
   io::Disk& disk = session.host().disk();
-  const auto real = disk.RealPath(FromRoot(session.host(), source));
+  const std::string path = FromRoot(session.host(), source);
+  const auto real = disk.RealPath(path);
+  if (!real.ok() && session.host().Exists(path)) return false;  // A pipe.
   const auto info = real.ok() ? disk.Stat(*real) : real.status();
   if (!info.ok())
     session.Fail(absl::StrCat(source, ": ", ReasonOf(info.status())));
@@ -66,8 +68,7 @@ bool IsDirectoryToImport(Session& session, const std::string& source) {
 }
 
 // Only its owner may enter it. Its parent must exist.
-absl::Status MakePrivateDirectory(io::LocalHost& host,
-                                  const std::string& path) {
+absl::Status MakeExportDirectory(io::LocalHost& host, const std::string& path) {
   RETURN_IF_ERROR(host.disk().RealPath(DirectoryOf(path)).status());
   RETURN_IF_ERROR(host.disk().MakeDirectories(path));
   return host.SetMode(path, 0700);
@@ -107,7 +108,7 @@ answers::Transfer ExportVolume(Session& session, TaskSession& remote,
       session.Fail(path + " exists; remove it, or name a new directory");
   }
   const std::string path = FromRoot(host, partial);
-  if (const absl::Status made = MakePrivateDirectory(host, path); !made.ok())
+  if (const absl::Status made = MakeExportDirectory(host, path); !made.ok())
     session.Fail(absl::StrCat(partial, ": ", ReasonOf(made)));
   // Whatever has arrived stays under that name. An empty directory that cannot
   // be removed does no harm.

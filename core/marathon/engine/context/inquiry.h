@@ -86,6 +86,7 @@ class Inquiry {
   // The error of the latest answer, which may be empty.
   const std::string& refusal() const { return refusal_; }
   bool refused() const { return !refusal_.empty(); }
+  bool awaits_answer() const { return is_round_open_; }
   // The time since the timeout has last started.
   io::Duration silence() const { return all_.clock_.Now() - heard_at_; }
   bool has_timed_out() const { return silence() >= options_.timeout; }

@@ -47,12 +47,12 @@ bool FailsToScaleStable(const Workload& workload) {
 }
 
 Change FromStableDefinitions(const State& state, Change change) {
-  for (auto& [id, entry] : change.specs) {
+  for (const auto& [id, entry] : change.specs) {
     const Workload* workload = state.FindWorkload(id);
     if (workload == nullptr || !workload->canary || !entry.after) continue;
     const Canary& canary = *workload->canary;
-    if (canary.phase != Canary::Phase::kPromoted && !change.GoesBack(id))
-      entry.before = canary.stable;
+    if (canary.phase != Canary::Phase::kPromoted)
+      UpgradeFrom(canary.stable, change);
   }
   return change;
 }

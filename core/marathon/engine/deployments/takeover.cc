@@ -164,10 +164,8 @@ Takeover PlanTakeover(const State& state, const Change& forced, bool verify) {
     // A rollback is not verified, so one to the superseded definition could
     // replace the only instances that work.
     const RunSpecPtr serving = StillServing(state, workload);
-    if (verify && serving && PlanOf(state, workload).verify &&
-        !workload.canary && !forced.GoesBack(id)) {
-      takeover.change.specs.at(id).before = serving;
-    }
+    if (verify && serving && PlanOf(state, workload).verify && !workload.canary)
+      UpgradeFrom(serving, takeover.change);
   }
   TakeOverMigrations(state, forced, takeover);
   return takeover;

@@ -75,6 +75,10 @@ bool LinuxHost::IsShortOfCpu() {
   return true;
 }
 
+bool LinuxHost::Exists(const std::string& path) {
+  return access(path.c_str(), F_OK) == 0;
+}
+
 absl::StatusOr<std::string> LinuxHost::ReadFile(const std::string& path) {
   return ReadSmallFile(path);
 }

@@ -30,6 +30,7 @@ class LinuxHost final : public io::LocalHost, private io::Programs {
   bool IsShortOfCpu() override;
 
   io::Disk& disk() override { return disk_; }
+  bool Exists(const std::string& path) override;
   absl::StatusOr<std::string> ReadFile(const std::string& path) override;
   absl::Status WriteFile(const std::string& path, absl::string_view content,
                          uint32_t mode) override;

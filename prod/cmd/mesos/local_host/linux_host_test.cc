@@ -4,6 +4,7 @@
 #include "prod/cmd/mesos/local_host/linux_host.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <cstdlib>
 #include <vector>
@@ -21,6 +22,15 @@ void OnThisMachine(const std::function<void(const HostUnderTest&)>& command) {
   command({host, host.disk().RealPath(directory).value(),
            host.Variable("CONTRACT_UNIT").value_or("")});
   EXPECT_EQ(host.disk().RemoveTree(directory), absl::OkStatus());
+}
+
+// `mesos backup /dev/stdout` must not replace that link.
+TEST(LinuxHost, ALinkToAPipeExists) {
+  prod::EventLoop loop;
+  int ends[2];
+  ASSERT_EQ(pipe(ends), 0);
+  EXPECT_TRUE(
+      prod::LinuxHost(loop).Exists("/dev/fd/" + std::to_string(ends[1])));
 }
 
 INSTANTIATE_TEST_SUITE_P(Linux, LocalHostContract,

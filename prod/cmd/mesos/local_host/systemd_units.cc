@@ -57,7 +57,7 @@ absl::Status SystemdUnits::Disable(const Names& names) {
 // systemctl does not sync the links that it makes or removes.
 absl::Status SystemdUnits::ChangeLinks(const char* verb, const Names& names) {
   constexpr char kLinks[] = "/etc/systemd/system";
-  RETURN_IF_ERROR(Systemctl({verb, "--now", "--quiet"}, names).status);
+  RETURN_IF_ERROR(Systemctl({verb, "--quiet"}, names).status);
   io::Disk& disk = host_.disk();
   for (const char* target :
        {"/multi-user.target.wants", "/timers.target.wants"}) {

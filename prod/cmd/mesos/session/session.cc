@@ -34,7 +34,8 @@ hosts::Trust ProcessShell::Trust(io::Network& plain,
 
 std::unique_ptr<io::Environment> ProcessShell::NewTlsEnvironment(
     const std::optional<TlsFiles>& files) {
-  EnvironmentOptions options;
+  // Without a value, the variables would apply.
+  EnvironmentOptions options{.tls = TlsOptions()};
   if (files)
     options.tls = TlsOptions{.enabled = true,
                              .cert_file = files->certificate,
@@ -49,12 +50,6 @@ void ProcessShell::Exit(int code) { std::_Exit(code); }
 
 absl::StatusOr<cli::compose::LoadOptions> ProcessShell::LoadOptions() {
   return ProcessLoadOptions();
-}
-
-std::string ProcessShell::HostName() {
-  char host[256] = {};
-  gethostname(host, sizeof(host) - 1);
-  return host;
 }
 
 absl::StatusOr<std::string> ProcessShell::BuildAndPush(

@@ -39,7 +39,6 @@ class ProcessShell final : public cli::commands::Shell {
   absl::TimeZone TimeZone() override { return absl::LocalTimeZone(); }
   const LocalFiles& files() override { return files_; }
   absl::StatusOr<cli::compose::LoadOptions> LoadOptions() override;
-  std::string HostName() override;
   absl::StatusOr<std::string> BuildAndPush(
       const std::string& builder, const std::string& repository,
       const cli::compose::Build& build) override;
