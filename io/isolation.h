@@ -96,6 +96,9 @@ struct Isolation {
   // Signal reach only the main process, as `docker stop` and `docker kill` do.
   // The container then always ends with its main process.
   int stop_signal = 0;
+  // An OOM kill ends only the process that the kernel chose, as in Docker.
+  // Otherwise it ends the container, as in Mesos.
+  bool survives_oom_kill = false;
 
   // The exit stays available, also to a restarted process, until Destroy is
   // called after the end. Meanwhile List shows the container with the pid 0.
@@ -132,7 +135,7 @@ struct ContainerUsage {
   uint32_t processes = 0;
   uint32_t threads = 0;
   // The kernel has killed a process of the container itself, not of a child,
-  // for lack of memory. The container is about to end.
+  // for lack of memory. See Isolation::survives_oom_kill for what follows.
   bool out_of_memory = false;
   // With `out_of_memory`: the container was within its own limit.
   bool host_out_of_memory = false;

@@ -24,7 +24,6 @@
 #include "prod/containers/cgroups/host_reserve.h"
 #include "prod/containers/cgroups/oom_watch.h"
 #include "prod/containers/disk_usage.h"
-#include "prod/containers/members.h"
 #include "prod/containers/oom_score.h"
 #include "prod/containers/sockets.h"
 #include "prod/containers/tools/tool_runner.h"
@@ -44,7 +43,6 @@ constexpr io::Duration kMaxKillInterval = std::chrono::seconds(10);
 constexpr io::Duration kDrainInterval = milliseconds(100);
 // For a supervisor to end by itself, before it is killed with its cgroup.
 constexpr io::Duration kFlushTime = milliseconds(250);
-constexpr io::Duration kMaxScanAge = milliseconds(250);
 constexpr size_t kMaxRuntimeMessageBytes = 2000;
 
 absl::Status NotRunning(const std::string& id) {
@@ -167,7 +165,8 @@ ProcessContainers::ProcessContainers(EventLoop* loop, std::string directory,
     : loop_(loop),
       options_(std::move(options)),
       records_(directory, options_.owner),
-      boot_id_(BootId()) {
+      boot_id_(BootId()),
+      scan_(loop) {
   if (!options_.cgroups.has_value()) return;
   CHECK(!options_.owner.empty());
   root_ = std::make_unique<CgroupRoot>(
@@ -236,6 +235,7 @@ absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
   if (spec.isolation) {
     container->record.stop_signal = spec.isolation->stop_signal;
     container->record.keep_exit = spec.isolation->keep_exit;
+    container->record.survives_oom_kill = spec.isolation->survives_oom_kill;
   }
   Command& command = container->command = CommandOf(spec);
   command.supervisor = options_.supervisor;
@@ -393,9 +393,12 @@ void ProcessContainers::WatchProcess(Container* container) {
       loop_, container->process.get(), EPOLLIN,
       [this, container](uint32_t) { OnLeaderEnded(container); });
   if (container->record.cgroup.memory.empty()) return;
-  container->oom_watch =
-      std::make_unique<OomWatch>(loop_, container->record.cgroup,
-                                 [this, container] { Destroy(container->id); });
+  container->oom_watch = std::make_unique<OomWatch>(
+      loop_, container->record.cgroup, [this, container] {
+        LOG(WARNING) << "the kernel has killed a process of container "
+                     << container->id << " for lack of memory";
+        if (!container->record.survives_oom_kill) Destroy(container->id);
+      });
 }
 
 void ProcessContainers::OnLeaderEnded(Container* container) {
@@ -430,8 +433,7 @@ void ProcessContainers::KillRest(Container* container) {
         loop_->RunAfter(pause, [this, container] { KillRest(container); });
   };
   if (container->draining && !container->destroyed &&
-      !container->record.supervised &&
-      SignalMembers(container->record, 0).ok()) {
+      !container->record.supervised && SignalAll(*container, 0).ok()) {
     return again(kDrainInterval);
   }
   bool done = KillProcessTree(*container);
@@ -455,7 +457,7 @@ bool ProcessContainers::KillProcessTree(const Container& container) {
       container.is_child || (!record.nested && record.autogroup != "-");
   if (container.tree_is_empty || container.has_cgroup() || !provable)
     return true;
-  return absl::IsNotFound(SignalMembers(record, SIGKILL));
+  return absl::IsNotFound(SignalAll(container, SIGKILL));
 }
 
 // False while processes are left.
@@ -529,12 +531,22 @@ void ProcessContainers::Wait(const std::string& id, OnExited done) {
 
 // ---- Signals ----
 
+absl::Status ProcessContainers::SignalAll(const Container& container,
+                                          int signal) {
+  const ContainerRecord* outermost = &container.record;
+  while (containers_.contains(outermost->parent))
+    outermost = &containers_.at(outermost->parent)->record;
+  // After the leader's end, the result must prove that no process is left.
+  if (container.step == Step::kEnding) scan_.Discard();
+  return SignalMembers(container.record, outermost->cgroup, scan_, signal);
+}
+
 absl::Status ProcessContainers::Signal(const std::string& id, int signal) {
   const Container* const container = FindRunning(id);
   if (container == nullptr) return NotRunning(id);
   const ContainerRecord& record = container->record;
   return record.stop_signal != 0 ? SignalMain(record, signal)
-                                 : SignalMembers(record, signal);
+                                 : SignalAll(*container, signal);
 }
 
 absl::Status ProcessContainers::Terminate(const std::string& id) {
@@ -548,7 +560,7 @@ absl::Status ProcessContainers::Terminate(const std::string& id) {
     // First, so that it does not kill the rest when the main process ends.
     RETURN_IF_ERROR(SignalProcess(container->process, SIGTERM));
   }
-  return SignalMembers(container->record, SIGTERM);
+  return SignalAll(*container, SIGTERM);
 }
 
 void ProcessContainers::Destroy(const std::string& id) {
@@ -573,7 +585,7 @@ void ProcessContainers::Destroy(const std::string& id) {
   if (gently || !container->has_cgroup() || container->record.runtime) {
     // The supervisor stays, to adopt and kill what forks meanwhile. A task of
     // the same user may have stopped it.
-    (void)SignalMembers(container->record, SIGKILL);
+    (void)SignalAll(*container, SIGKILL);
     (void)SignalProcess(container->process, SIGCONT);
   }
   if (container->has_cgroup() && !gently) container->cgroup().Kill();
@@ -626,15 +638,8 @@ absl::StatusOr<io::ContainerUsage> ProcessContainers::Usage(
 
 absl::Status ProcessContainers::AddTreeUsage(const Container& container,
                                              io::ContainerUsage* usage) {
-  const bool has_leader =
-      std::any_of(scan_.begin(), scan_.end(), [&](const ProcessStat& stat) {
-        return stat.pid == container.record.pid;
-      });
-  if (!has_leader || loop_->Now() - *scanned_at_ > kMaxScanAge) {
-    ASSIGN_OR_RETURN(scan_, AllProcesses());
-    scanned_at_ = loop_->Now();
-  }
-  AddUsage(ProcessTreeOf(container.record, scan_), usage);
+  ASSIGN_OR_RETURN(const auto tree, scan_.TreeOf(container.record));
+  AddUsage(tree, usage);
   for (const Container* child : ChildrenOf(container.id)) {
     if (child->step != Step::kRunning) continue;
     RETURN_IF_ERROR(AddTreeUsage(*child, usage));

@@ -25,6 +25,7 @@
 #include "io/disk.h"
 #include "io/isolation.h"
 #include "prod/containers/cgroups/cgroup_root.h"
+#include "prod/containers/members.h"
 #include "prod/containers/records.h"
 #include "prod/event_loop.h"
 #include "prod/platform/process/fork_server.h"
@@ -118,6 +119,8 @@ class ProcessContainers final : public io::Containers {
   void OnEnded(Container* container);
   void Forget(const std::string& id);
 
+  // As SignalMembers.
+  absl::Status SignalAll(const Container& container, int signal);
   absl::Status AddTreeUsage(const Container& container,
                             io::ContainerUsage* usage);
 
@@ -136,9 +139,7 @@ class ProcessContainers final : public io::Containers {
   ForkServer fork_server_;
   bool loaded_ = false;
   std::map<std::string, std::unique_ptr<Container>> containers_;
-  // One scan of /proc serves the usage of all containers without a cgroup.
-  std::vector<ProcessStat> scan_;
-  std::optional<io::Instant> scanned_at_;
+  SharedScan scan_;
   std::unique_ptr<io::WorkQueue> du_queue_;      // Null until it is needed.
   std::unique_ptr<io::WorkQueue> socket_queue_;  // Null until it is needed.
   uint64_t next_deferred_ = 0;

@@ -240,6 +240,39 @@ TEST_P(IsolationTest, DestroyAfterARestartKillsDaemons) {
   EXPECT_FALSE(Runs(daemon));
 }
 
+// The number of calls of read() by this thread.
+uint64_t ReadCalls() {
+  return CgroupNumber(ReadCgroupFile("/proc/thread-self", "io"), "syscr:");
+}
+
+TEST_P(IsolationTest, KillsDoNotEachReadTheProcessesOfOthers) {
+  constexpr int kBystanders = 300;
+  constexpr int kVictims = 30;
+  Start("crowd", absl::StrCat("for i in $(seq ", kBystanders,
+                              "); do sleep 1000 & done; echo 1; wait"));
+  PrintedPid("crowd");
+  for (int i = 0; i < kVictims; ++i)
+    Start(absl::StrCat("v", i), "sleep 1000", {.runtime = true});
+  const size_t processes = AllProcesses().value().size();
+  const uint64_t before = ReadCalls();
+  for (int i = 0; i < kVictims; ++i) containers_->Destroy(absl::StrCat("v", i));
+  EXPECT_LT(ReadCalls() - before, kVictims * processes / 2);
+  for (int i = 0; i < kVictims; ++i)
+    EXPECT_EQ(Wait(absl::StrCat("v", i)).wait_status, SIGKILL);
+}
+
+TEST_P(IsolationTest, ASignalReachesAProcessThatBeganAfterTheLastScan) {
+  Start("a", absl::StrCat("trap : USR1; touch ready; ", kAwaitGo, kDaemon,
+                          "while :; do sleep 1000; done"));
+  EXPECT_TRUE(
+      Await([&] { return PosixDisk().Stat(directory_ + "/ready").ok(); }));
+  EXPECT_TRUE(containers_->Signal("a", 0).ok());
+  Touch("go");
+  const pid_t daemon = PrintedPid("a");
+  EXPECT_TRUE(containers_->Signal("a", SIGUSR1).ok());
+  EXPECT_TRUE(Await([&] { return !Runs(daemon); }));
+}
+
 TEST_P(IsolationTest, TerminateWaitsForAllProcesses) {
   const pid_t main = Start(
       "a", absl::StrCat("(trap '", kAwaitGo, "touch cleaned; exit' TERM; ",
@@ -395,6 +428,21 @@ TEST_P(LimitsTest, OutOfMemoryEndsTheWholeContainer) {
   const io::ContainerExit exit = Wait("a");
   EXPECT_TRUE(exit.out_of_memory);
   EXPECT_NEAR(exit.memory_peak_bytes, 32 * kMegabyte, kMegabyte);
+}
+
+TEST_P(LimitsTest, AContainerMaySurviveAnOomKillAndARestartAfterIt) {
+  // An OomWatch would end the container long before it has slept.
+  Start(
+      "a",
+      absl::StrCat(kUse200Megabytes, "; sleep 1; echo 1; ", kAwaitGo,
+                   "sleep 1; exit 3"),
+      {.limits = {.memory_bytes = 32 * kMegabyte}, .survives_oom_kill = true});
+  PrintedPid("a");
+  Restart();
+  Touch("go");
+  const io::ContainerExit exit = Wait("a");
+  EXPECT_EQ(exit.wait_status, 3 << 8);
+  EXPECT_TRUE(exit.out_of_memory);
 }
 
 TEST_P(LimitsTest, OutOfMemoryIsBlamedOnTheChildThatWasKilled) {

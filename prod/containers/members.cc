@@ -1,17 +1,55 @@
 #include "prod/containers/members.h"
 
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <map>
 #include <set>
 #include <tuple>
 
+#include "absl/strings/numbers.h"
 #include "io/status_macros.h"
 #include "prod/containers/cgroups/cgroup.h"
+#include "prod/platform/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {
+
+constexpr io::Duration kMaxScanAge = std::chrono::seconds(1);
+// Beyond this many new pids, another scan is cheaper than trying each.
+constexpr pid_t kMaxPidsSinceScan = 256;
+
+// The pid that the kernel has assigned last, or 0 if it does not tell.
+pid_t LastAssignedPid() {
+  const std::string load = ReadSmallFile("/proc/loadavg").value_or("");
+  pid_t pid = 0;
+  return absl::SimpleAtoi(load.substr(load.rfind(' ') + 1), &pid) ? pid : 0;
+}
+
+// Only a process that has ended is left out without an error.
+absl::StatusOr<std::vector<ProcessStat>> TreeAmong(
+    const ContainerRecord& record, const std::vector<pid_t>& candidates) {
+  std::set<pid_t> pids(candidates.begin(), candidates.end());
+  pids.insert({record.pid, record.main_pid});
+  std::vector<ProcessStat> stats;
+  for (const pid_t pid : pids) {
+    const auto stat = ReadProcessStat(pid);
+    if (stat.ok()) {
+      stats.push_back(*stat);
+    } else if (!absl::IsNotFound(stat.status()) &&
+               !absl::IsPermissionDenied(stat.status())) {
+      return stat.status();
+    }
+  }
+  return ProcessTreeOf(record, stats);
+}
+
+// The pid of a thread can be read in /proc too, but is not listed there.
+bool IsProcess(pid_t pid) {
+  return syscall(SYS_tgkill, pid, pid, 0) == 0 || errno == EPERM;
+}
 
 bool IsInGroupOf(const ContainerRecord& record, const ProcessStat& stat) {
   if (stat.start_time < record.start_time) return false;
@@ -62,13 +100,38 @@ std::vector<ProcessStat> StatsOf(const std::vector<pid_t>& pids) {
   return stats;
 }
 
-absl::Status SignalMembers(const ContainerRecord& record, int signal) {
+absl::StatusOr<std::vector<ProcessStat>> SharedScan::TreeOf(
+    const ContainerRecord& record) {
+  const pid_t latest = LastAssignedPid();
+  if (last_pid_ == 0 || latest < last_pid_ ||
+      latest - last_pid_ > kMaxPidsSinceScan ||
+      loop_->Now() - scanned_at_ > kMaxScanAge) {
+    ASSIGN_OR_RETURN(processes_, AllProcesses());
+    scanned_at_ = loop_->Now();
+    last_pid_ = latest;
+    return ProcessTreeOf(record, processes_);
+  }
+  std::vector<pid_t> candidates;
+  for (const ProcessStat& stat : ProcessTreeOf(record, processes_))
+    candidates.push_back(stat.pid);
+  for (pid_t pid = last_pid_ + 1; pid <= latest; ++pid) {
+    if (IsProcess(pid)) candidates.push_back(pid);
+  }
+  return TreeAmong(record, candidates);
+}
+
+absl::Status SignalMembers(const ContainerRecord& record,
+                           const CgroupPaths& outermost, SharedScan& scan,
+                           int signal) {
   std::vector<ProcessStat> members;
-  if (record.cgroup.empty() || record.runtime) {
-    ASSIGN_OR_RETURN(const auto all, AllProcesses());
-    members = ProcessTreeOf(record, all);
-  } else {
+  if (!record.cgroup.empty() && !record.runtime) {
     members = StatsOf(Cgroup(record.cgroup).Processes(false));
+  } else if (!outermost.empty()) {
+    // A runtime moves a check into the cgroup of the container that it enters.
+    ASSIGN_OR_RETURN(members,
+                     TreeAmong(record, Cgroup(outermost).Processes(true)));
+  } else {
+    ASSIGN_OR_RETURN(members, scan.TreeOf(record));
   }
   absl::Status result = absl::NotFoundError("no process is left");
   for (const ProcessStat& stat : members) {

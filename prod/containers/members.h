@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "io/isolation.h"
 #include "prod/containers/records.h"
+#include "prod/event_loop.h"
 #include "prod/platform/process/process.h"
 
 namespace quorate::prod {
@@ -19,10 +20,36 @@ namespace quorate::prod {
 std::vector<ProcessStat> ProcessTreeOf(const ContainerRecord& record,
                                        const std::vector<ProcessStat>& all);
 
+// Finds the processes of containers without a cgroup. Reading all of /proc for
+// each container would take quadratic time, so a scan serves them all for a
+// moment. The kernel assigns pids in order, which reveals what began since.
+class SharedScan {
+ public:
+  explicit SharedScan(EventLoop* loop) : loop_(loop) {}
+
+  // As ProcessTreeOf, with current values. It may omit a process that was just
+  // being forked or orphaned during the scan.
+  absl::StatusOr<std::vector<ProcessStat>> TreeOf(
+      const ContainerRecord& record);
+  // Makes the next call scan again.
+  void Discard() { last_pid_ = 0; }
+
+ private:
+  EventLoop* const loop_;
+  std::vector<ProcessStat> processes_;
+  io::Instant scanned_at_;
+  pid_t last_pid_ = 0;  // The latest pid before the scan; 0 if there is none.
+};
+
 // Sends `signal` to the processes of the container's cgroup or, if that may be
 // incomplete, of its process tree. Spares the supervisor and child containers.
 // NotFound when no such process is left.
-absl::Status SignalMembers(const ContainerRecord& record, int signal);
+//
+// `outermost` is the cgroup of the container's top ancestor, or else its own.
+// Only if that is empty are other processes of the host read, through `scan`.
+absl::Status SignalMembers(const ContainerRecord& record,
+                           const CgroupPaths& outermost, SharedScan& scan,
+                           int signal);
 
 // The main process's pid, or 0. A launcher that died during the launch has not
 // recorded it; it is then that of the supervisor's oldest child.

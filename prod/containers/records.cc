@@ -57,6 +57,7 @@ std::optional<ContainerRecord> Parse(absl::string_view text,
   }
   record.parent = values["parent"];
   record.keep_exit = values["keep_exit"] == "1";
+  record.survives_oom_kill = values["survives_oom_kill"] == "1";
   if (!absl::SimpleAtoi(values["stop_signal"], &record.stop_signal)) {
     record.stop_signal = 0;
   }
@@ -72,7 +73,8 @@ std::string RecordText(ContainerRecord record, const std::string& owner) {
       record.nested ? "nested" : "session", " ", record.autogroup, "\nowner ",
       owner, "\nsupervised ", record.supervised, "\nruntime ", record.runtime,
       "\nmain ", record.main_pid, "\nparent ", record.parent, "\nstop_signal ",
-      record.stop_signal, "\nkeep_exit ", record.keep_exit, "\n");
+      record.stop_signal, "\nkeep_exit ", record.keep_exit,
+      "\nsurvives_oom_kill ", record.survives_oom_kill, "\n");
   const auto fields = record.cgroup.Fields();
   for (size_t i = 0; i < fields.size(); ++i) {
     if (fields[i]->empty()) continue;

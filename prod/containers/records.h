@@ -42,6 +42,7 @@ struct ContainerRecord {
   // As in io::Isolation.
   int stop_signal = 0;
   bool keep_exit = false;
+  bool survives_oom_kill = false;
 };
 
 class ContainerRecords {

@@ -57,6 +57,7 @@ struct HostContainers::Container {
   std::string parent;
   bool nested = false;
   bool keep_exit = false;
+  bool survives_oom_kill = false;
   bool frozen = false;
   io::ContainerLimits limits;
   std::vector<uint16_t> mapped_ports;
@@ -278,6 +279,8 @@ absl::StatusOr<io::ContainerInfo> HostContainers::Launch(
   container->parent = spec.nested ? IdOf(launcher) : spec.parent;
   if (spec.isolation != nullptr) container->limits = spec.isolation->limits;
   container->keep_exit = spec.isolation && spec.isolation->keep_exit;
+  container->survives_oom_kill =
+      spec.isolation && spec.isolation->survives_oom_kill;
   const std::string name = spec.program.substr(spec.program.rfind('/') + 1);
   auto program = programs_.find(name);
   host_.world().Note(host_.name(), "launches", spec.id);
@@ -380,6 +383,7 @@ void HostContainers::Allocate(const std::string& id, uint64_t bytes) {
   while (owner != limited && owner->nested) owner = FindRunning(owner->parent);
   owner->out_of_memory = limited->limits.memory_bytes;
   host_.world().Note(host_.name(), "out of memory", id);
+  if (owner != victim && owner->survives_oom_kill) return OnEnded(id, SIGKILL);
   host_.world().After(
       random_->Between(io::Duration::zero(), kMaxOomDelay), "signal",
       [this, owner_id = owner->info.id] { Take(owner_id, SIGKILL); });

@@ -2,7 +2,8 @@
 //
 // A program that is registered by name runs as a simulated process of its own.
 // Everything else has to be `/bin/sh -c SCRIPT`; script.h has the language.
-// Of io::Isolation, only the memory limit and keep_exit have an effect.
+// Of io::Isolation, only the memory limit, survives_oom_kill and keep_exit have
+// an effect.
 
 #ifndef QUORATE_SIM_WORLD_CONTAINERS_H_
 #define QUORATE_SIM_WORLD_CONTAINERS_H_

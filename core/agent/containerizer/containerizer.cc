@@ -16,6 +16,7 @@
 #include "core/agent/containerizer/requirements.h"
 #include "core/base/metrics/metrics.h"
 #include "core/base/mutation.h"
+#include "core/framework/executor/task_runner.h"
 #include "core/protocol/launch_spec/unfit_host.h"
 #include "core/protocol/work_dir/persistent_volumes.h"
 #include "io/status_macros.h"
@@ -353,13 +354,18 @@ void Containerizer::Watch(Container& container) {
 
 void Containerizer::OnExited(Container& container,
                              const io::ContainerExit& exit) {
-  if (exit.out_of_memory && !container.termination.reason.has_value()) {
+  const bool is_explained = container.termination.reason.has_value();
+  if (!is_explained && EndedByOomKill(container.launch, exit)) {
     container.termination =
         exit.host_out_of_memory
             ? HostOutOfMemory(*this, container.launch, exit.memory_peak_bytes)
             : OutOfMemory(container.launch, exit.memory_peak_bytes);
     LOG(WARNING) << "container " << container.id()
                  << " was killed: " << container.termination.message;
+  } else if (!is_explained && exit.out_of_memory) {
+    container.termination.message =
+        executor::ExitText(exit.wait_status) +
+        ", after the kernel had killed one of its processes for lack of memory";
   }
   container.termination.wait_status = exit.wait_status;
   if (!exit.wait_status.has_value() && container.termination.message.empty()) {
@@ -596,6 +602,7 @@ std::optional<Termination> Containerizer::Limitation(const std::string& id) {
   Container* const container = Lookup(id);
   if (container == nullptr) return std::nullopt;
   if (EnforcesMemory(container->launch.config, options_) &&
+      !container->launch.isolation.survives_oom_kill &&
       container->phase == Phase::kRunning) {
     const auto usage = environment_.containers().Usage(id);
     if (usage.ok() && usage->out_of_memory) {

@@ -132,6 +132,7 @@ io::Isolation IsolationOf(const ContainerConfig& config, const Launch* parent,
   isolation.pid = PidNamespace(config, options);
   isolation.ipc = IpcNamespace(config, parent, options);
   isolation.keep_exit = config.kind == ContainerConfig::Kind::kTask;
+  isolation.survives_oom_kill = config.service != nullptr;
   isolation.shm_bytes = uint64_t{info.shm_size()} << 20;
   isolation.hostname = config.container.hostname();
   isolation.no_new_privileges =

@@ -1,8 +1,10 @@
 #include "core/agent/containerizer/memory_shortage.h"
 
 #include <glog/logging.h>
+#include <sys/wait.h>
 
 #include <algorithm>
+#include <csignal>
 #include <functional>
 #include <string>
 #include <utility>
@@ -60,6 +62,13 @@ Termination HostOutOfMemory(const Containerizer& containerizer,
                     name, " ", megabytes, "MB");
   }
   return end;
+}
+
+bool EndedByOomKill(const Launch& launch, const io::ContainerExit& exit) {
+  if (!exit.out_of_memory) return false;
+  if (!launch.isolation.survives_oom_kill) return true;
+  const int status = exit.wait_status.value_or(SIGKILL);
+  return status == SIGKILL || status == W_EXITCODE(128 + SIGKILL, 0);
 }
 
 }  // namespace quorate::agent

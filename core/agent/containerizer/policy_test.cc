@@ -5,12 +5,16 @@
 #include <sys/resource.h>
 
 #include <cmath>
+#include <csignal>
+#include <memory>
 #include <string>
 
 #include "absl/strings/match.h"
 #include "core/agent/containerizer/initial_launch.h"
 #include "core/agent/containerizer/limits.h"
+#include "core/agent/containerizer/memory_shortage.h"
 #include "core/agent/containerizer/requirements.h"
+#include "core/protocol/launch_spec/service.pb.h"
 
 namespace quorate::agent {
 namespace {
@@ -150,6 +154,23 @@ TEST(LimitsTest, RequestsAndLimitsBecomeCgroupLimits) {
   EXPECT_EQ(LimitsOf(config, kAllIsolators), io::ContainerLimits());
   config.container.mutable_linux_info()->set_share_cgroups(false);
   EXPECT_EQ(LimitsOf(config, kAllIsolators).cpu_quota, 3);
+}
+
+TEST(InitialLaunchTest, AnOomKillEndsAServiceOnlyThroughItsMainProcess) {
+  ContainerConfig config = Config();
+  const Launch task = InitialLaunch(config, nullptr, kAllIsolators);
+  config.service = std::make_shared<launch_spec::ServiceSettings>();
+  const Launch service = InitialLaunch(config, nullptr, kAllIsolators);
+  const std::pair<std::optional<int>, bool> cases[] = {
+      {0, false},      {1 << 8, false},  {SIGTERM, false},
+      {SIGKILL, true}, {137 << 8, true}, {std::nullopt, true}};
+  for (const auto& [status, is_killed] : cases) {
+    SCOPED_TRACE(status.value_or(-1));
+    const io::ContainerExit exit = {status, /*out_of_memory=*/true};
+    EXPECT_EQ(EndedByOomKill(service, exit), is_killed);
+    EXPECT_TRUE(EndedByOomKill(task, exit));
+    EXPECT_FALSE(EndedByOomKill(service, {status}));
+  }
 }
 
 TEST(InitialLaunchTest, ChildrenInheritPrivilegesAndIpc) {
