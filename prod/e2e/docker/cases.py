@@ -121,6 +121,8 @@ CASES = [
     _case("limits", pids_limit=100, shm_size="8m", mem_limit="100m", cpus=0.5,
           mem_reservation="80m", sysctls={"net.core.somaxconn": 99},
           ulimits={"nofile": {"soft": 500, "hard": 600}, "core": 4096}),
+    _case("pids-zero", pids_limit=0),
+    _case("greedy-child", mem_limit="64m", GREEDY="1", use="alone"),
     _case("rights", cap_add=["NET_ADMIN"], cap_drop=["CHOWN", "NET_RAW"],
           devices=["/dev/zero:/dev/nothing:r"], group_add=["staff", "77"],
           security_opt=["no-new-privileges:true", "seccomp:unconfined"]),
@@ -136,7 +138,8 @@ CASES = [
     *_each(
         "mixes", command="/probe 'a b' $$c", entrypoint=["/probe", "first"],
         environment={"A": "x y", "EMPTY": "", "NUMBER": 1.5, "UNSET": None,
-                     "OUTER": "${OUTER:-none}", "PORT": "7"},
+                     "OUTER": "${OUTER:-none}", "PORT": "7",
+                     "LATER": "${LATER:-none}"},
         healthcheck={"test": "true", "interval": "10s"}, init=True,
         read_only=True, stop_signal="SIGUSR1", tty=True, user="app",
         working_dir="/made/here"),
@@ -158,6 +161,10 @@ CASES = [
     _case(label_file=["@.labels"], files={"@.labels": "a=b\n"}),
     _case(extends={"file": "@-base.yaml", "service": "base"}, files={
         "@-base.yaml": "services: {base: {environment: [FROM=base]}}"}),
+    _case("null-command", command=None, entrypoint=None, use="alone",
+          extends={"file": "@-base.yaml", "service": "base"}, files={
+              "@-base.yaml":
+              "services: {base: {entrypoint: [/probe, a], command: [b]}}"}),
     _case("include", top={"include": ["@-more.yaml"], "version": "3"},
           volumes=["@:/seeded"], KEEP="/seeded", use="alone",
           files={"@-more.yaml": "volumes: {@: {}}"}),

@@ -63,6 +63,8 @@ def push_images(site: founded.Site) -> None:
         *(registry.Entry(f"socket.{name}", registry.socket_probe(*call), 0o755)
           for name, call in _SOCKETS.items()),
         registry.directory("state", 0o777), registry.directory("seeded", 0o777),
+        # Two spellings of one name, which must stay two files.
+        registry.Entry("name.caf\u00e9"), registry.Entry("name.cafe\u0301"),
         registry.Entry("seeded/file", b"from the image", uid=1234))]
     config = {"Cmd": ["/probe"], "Env": ["HOST=0.0.0.0", "UNSET=image"]}
     site.registry.push("probe", layers, **config)
@@ -88,7 +90,8 @@ class Engine:
 
     def _write(self, chosen: list[cases.Case], release: int) -> None:
         project = {"name": cases.PROJECT}
-        files = {".env": "OUTER=outer\nCOMPOSE_PROFILES=on\n"}
+        files = {".env": "OUTER=outer\nCOMPOSE_PROFILES=on\n",
+                 "later.env": "LATER=later\n"}
         for case in chosen:
             project = cases.merge(project, case.project(release))
             files |= case.further_files()
@@ -98,7 +101,8 @@ class Engine:
                   "-exec chmod 600 {} +")
 
     def _run(self, command: str) -> None:
-        self._host.run("cd p; " + command, seconds=1200)
+        self._host.run("cd p; export COMPOSE_ENV_FILES=.env,later.env; "
+                       + command, seconds=1200)
 
     def refusal(self, chosen: list[cases.Case]) -> str:
         self._write(chosen, 1)

@@ -39,7 +39,17 @@ process() {
       [ ! -e "$path" ] || show "$file" "$path"
     done
   done
+  echo "swap $(swap_limit)"
 }
+
+# Cgroup v1 limits memory and swap together.
+swap_limit() (
+  cd /sys/fs/cgroup || exit
+  cat memory.swap.max && exit
+  read -r both <memory/memory.memsw.limit_in_bytes || exit
+  read -r memory <memory/memory.limit_in_bytes
+  echo $((both - memory))
+)
 
 files() {
   awk '$2 !~ "^/sys/fs/cgroup" {
@@ -48,6 +58,7 @@ files() {
       for (i = 2; i <= n; i++) if (all[i] ~ /^(no[des]|size)/) flags = flags "," all[i]
     print "mount." $2, flags }' /proc/mounts
   echo devices /dev/*
+  echo "file_names $(echo /name.* | od -An -tx1 | tr -d ' \n')"
   for place in /state $KEEP; do show "kept.$place" "$place/$PROBE.log"; done
   for path in $FILES; do
     stat -c "owner.$path %u:%g %a" "$path"
@@ -90,6 +101,10 @@ trap 'exit "${EXIT:-1}"' HUP
 trap 'note USR1; exit' USR1
 trap 'note TERM; [ -z "$LINGER" ] || { sleep "$LINGER"; note late; }; exit' TERM
 note start
+if [ -n "$GREEDY" ]; then
+  dd if=/dev/zero of=/dev/null bs=400M count=1
+  note "child-$?"
+fi
 httpd -f -p "${LISTEN:-8000}" -h "$out" &
 sleep 100000 &
 while :; do wait; done
