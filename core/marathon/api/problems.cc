@@ -259,6 +259,17 @@ problems::Problem SilentBalancer(const std::string& name,
       .host = address.empty() ? host : address};
 }
 
+problems::Problem FullBalancer(const std::string& name) {
+  return {.kind = "balancer_full",
+          .subject = "cluster",
+          .summary = "the load balancer " + name +
+                     " has reached its limit of connections, so new clients "
+                     "may have to wait",
+          .remedy = "raise the setting haproxy.max_connections",
+          .part = name,
+          .reporter = "balancer:" + name};
+}
+
 void AddBalancerProblems(const Call& call, problems::Findings& out) {
   for (const BalancerReports::Balancer& each : call.ingress.balancers.List()) {
     if (!each.expiry.empty())
@@ -269,6 +280,7 @@ void AddBalancerProblems(const Call& call, problems::Findings& out) {
            .remedy = "replace the file, and reload marathon-haproxy there",
            .part = each.name,
            .reporter = "balancer:" + each.name});
+    if (each.is_full) out.problems.push_back(FullBalancer(each.name));
     if (each.silence < BalancerReports::kLifetime) continue;
     out.problems.push_back(SilentBalancer(each.name, each.address));
     out.silent.insert("balancer:" + each.name);

@@ -112,6 +112,7 @@ absl::Status BalancerReports::Put(const std::string& name,
     return InvalidField("/address", "must be an IPv4 address");
   Field(body, malformed)["expiry"].Read(seen.expiry);
   seen.expiry = Abbreviate(seen.expiry, kMaxMessageBytes);
+  Field(body, malformed)["full"].Read(seen.is_full);
   std::string former;
   Field(body, malformed)["formerName"].Read(former);
   RETURN_IF_ERROR(malformed.ToStatus("Invalid JSON"));
@@ -196,7 +197,7 @@ std::vector<BalancerReports::Balancer> BalancerReports::List() const {
     list.push_back(
         {name, clock_.Now() - seen.time,
          report == reports_.end() ? 0 : report->second.messages.size(),
-         seen.address, seen.floating, seen.expiry});
+         seen.address, seen.floating, seen.expiry, seen.is_full});
   }
   return list;
 }

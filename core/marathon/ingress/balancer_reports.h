@@ -79,6 +79,7 @@ class BalancerReports {
     std::string address = {};  // See answers::Balancer for these two.
     std::string floating = {};
     std::string expiry = {};  // A sentence about a certificate that ends soon.
+    bool is_full = false;     // It has lately reached its limit of connections.
   };
   // All that are not retired or awaited, by name.
   std::vector<Balancer> List() const;
@@ -105,6 +106,7 @@ class BalancerReports {
     bool inherited = false;  // `time` is that of this leader's election.
     std::string host = {};   // The last `address`, which is stored.
     std::string expiry = {};
+    bool is_full = false;
   };
 
   absl::Status CheckRoom(const std::string& name, size_t bytes) const;
