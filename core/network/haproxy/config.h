@@ -58,6 +58,7 @@ struct ClientSettings {
   // Further networks, whose proxies pass on what visitors send. Only the
   // address and the scheme that they report are believed.
   std::vector<std::string> edge_proxies = {};
+  bool crowded = false;  // Idle connections are closed soon; see crowding.h.
 
   bool has_proxies() const {
     return !trusted_proxies.empty() || !edge_proxies.empty();

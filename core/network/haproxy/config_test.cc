@@ -294,9 +294,41 @@ TEST(ConfigTest, TheLowerIdWinsAConflictAndTheLongerPathARequest) {
   EXPECT_EQ(*built.problems.begin(),
             "not serving a.test/x for port 0 of /c: it already belongs to port "
             "0 of /a; change one of them");
-  const std::string text = Render(built.config, {});
-  EXPECT_LT(text.find("use_backend b_2"), text.find("use_backend a_1"));
-  EXPECT_FALSE(Has(built, "use_backend c_3"));
+  EXPECT_TRUE(Has(built, "a.test:ROUTE/x a_1\n"));
+  EXPECT_TRUE(Has(built, "a.test:ROUTE/x/y b_2\n"));
+}
+
+TEST(ConfigTest, TheRulesOfTheVirtualHostsDoNotGrowWithTheSites) {
+  const auto frontend = [](int sites) {
+    discovery::Services services;
+    for (int i = 1; i <= sites; ++i) {
+      const std::string name = "site" + std::to_string(i);
+      services["/" + name] =
+          App({{"HAPROXY_0_VHOST", name}, {"HAPROXY_0_PATH", "/api,/" + name}},
+              {{.number = 10000 + i}});
+    }
+    const std::string text = Render(Build(services).config, {});
+    const size_t start = text.find("frontend virtual_hosts");
+    return text.substr(start, text.find("\n\n", start) - start);
+  };
+  EXPECT_EQ(frontend(1), frontend(50));
+}
+
+TEST(ConfigTest, TheChangedDefaultsOfHaproxy33AreOverridden) {
+  EXPECT_TRUE(Has({}, "\n  no option abortonclose\n"));
+  EXPECT_TRUE(Has({}, "\n  mworker-max-reloads 1000000\n"));
+}
+
+TEST(ConfigTest, OnlyLabelsChangeTheDefaultAlgorithm) {
+  const auto algorithm = [](const Labels& labels) {
+    return Build({{"/a", App(labels)}}, {.allow_templates = true})
+        .config.at("a_10000")
+        .exposure.balance;
+  };
+  EXPECT_EQ(algorithm({}), "leastconn");
+  EXPECT_EQ(algorithm({{"HAPROXY_0_BALANCE", "roundrobin"}}), "roundrobin");
+  EXPECT_EQ(algorithm({{"HAPROXY_0_BACKEND_HEAD", "balance {balance}"}}),
+            "roundrobin");
 }
 
 TEST(ConfigTest, AServedAppKeepsItsClaimsThroughARestartAndABadLabel) {

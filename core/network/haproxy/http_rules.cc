@@ -14,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "core/network/addresses/addresses.h"
 #include "core/network/addresses/public_address.h"
+#include "core/network/haproxy/route_map.h"
 #include "core/network/haproxy/syntax.h"
 
 namespace quorate::haproxy {
@@ -32,32 +33,21 @@ bool HasOwnForwarding(const Exposure& exposure) {
   });
 }
 
-// Returns the conditions under which only a lenient server finds one of the
-// proxy's prefixes in the path.
-std::vector<std::string> DisguisedPrefixes(const std::string& name,
-                                           const Proxy& proxy,
-                                           std::string& text) {
-  const Exposure& exposure = proxy.exposure;
+// Defines `disguised`: only a lenient server finds a route's prefix in the
+// path.
+void RenderDisguised(std::string& text) {
+  Line(text, "http-request set-var(req.open_prefix) ",
+       RouteLookup("txn.host", kOpenPrefix, "req.lenient_path"), " if by_path");
   // Some servers also ignore the case.
-  const bool restricted =
-      !exposure.allowed_networks.empty() || !proxy.options.users.empty();
-  std::vector<std::string> conditions;
-  for (const std::string& path : exposure.paths) {
-    if (path == "/") continue;
-    std::string hosts;
-    for (const std::string& host : exposure.hosts) {
-      if (!exposure.lost_routes.contains(host + path))
-        absl::StrAppend(&hosts, " ", host);
-    }
-    if (hosts.empty()) continue;
-    const std::string acl = absl::StrCat(name, ":", conditions.size());
-    Line(text, "acl ", acl, " var(txn.host) -m str", hosts);
-    Line(text, "http-request set-var(req.by_path) bool(true) if ", acl);
-    conditions.push_back(absl::StrCat(acl, " { var(req.lenient_path) ",
-                                      restricted ? "-i " : "", "-m beg ", path,
-                                      " } !{ path_beg ", path, " }"));
+  Line(text, "http-request set-var(req.lenient_path) ",
+       "var(req.lenient_path),lower if by_path");
+  Line(text, "http-request set-var(req.guarded_prefix) ",
+       RouteLookup("txn.host", kGuardedPrefix, "req.lenient_path"),
+       " if by_path");
+  for (const char* prefix : {"req.open_prefix", "req.guarded_prefix"}) {
+    Line(text, "acl disguised ",
+         RouteLookup(prefix, kBegins, kRoutedPath, "no"), " -m str no");
   }
-  return conditions;
 }
 
 // No value for IPv6. As in HAProxy, the bits after the prefix do not count.
@@ -95,13 +85,9 @@ bool NamesOnlyProxies(const Exposure& exposure, const ClientSettings& clients) {
 
 }  // namespace
 
-void RenderPathRules(const Config& config, std::string& text) {
-  std::vector<std::string> disguised;
-  for (const auto& [name, proxy] : config) {
-    for (const std::string& condition : DisguisedPrefixes(name, proxy, text))
-      disguised.push_back(condition);
-  }
-  if (disguised.empty()) return;
+void RenderPathRules(std::string& text) {
+  Line(text, "http-request set-var(req.by_path) ",
+       RouteLookup("txn.host", kHasPaths, ""));
   Line(text, "acl by_path var(req.by_path) -m found");
   Line(text, kBadRequest, "by_path !{ url_reg -i '^(/|https?://|[*]$)' }");
   // This also judges the query, so it applies only if the path needs it.
@@ -114,11 +100,14 @@ void RenderPathRules(const Config& config, std::string& text) {
   Line(text, "http-request set-var(req.lenient_path) ",
        R"('path,regsub(";[^/]*","",g),regsub(")", kAnySlash,
        R"(+",/,gi)' if by_path)");
+  RenderDisguised(text);
+  const std::string note_path =
+      absl::StrCat("http-request set-var(", kRoutedPath, ") path if by_path");
+  Line(text, note_path);
   // Repeated slashes are kept otherwise, since they may be part of a key.
-  for (const std::string& condition : disguised)
-    Line(text, kNormalize, "path-merge-slashes if ", condition);
-  for (const std::string& condition : disguised)
-    Line(text, kBadRequest, condition);
+  Line(text, kNormalize, "path-merge-slashes if disguised");
+  Line(text, note_path);
+  Line(text, kBadRequest, "disguised");
 }
 
 void RenderClientAddress(const ClientSettings& clients, std::string& text) {

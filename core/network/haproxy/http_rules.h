@@ -13,9 +13,12 @@ namespace quorate::haproxy {
 // Holds after RenderTrust if the client has used TLS, to us or a trusted proxy.
 inline constexpr char kUsedTls[] = "{ var(txn.used_tls) -m found }";
 
+inline constexpr char kRoutedPath[] = "req.routed_path";
+
 // On hosts that are routed by path, normalizes the path, and refuses one that
-// some servers would still read as belonging to another route.
-void RenderPathRules(const Config& config, std::string& text);
+// some servers would still read as belonging to another route. Leaves the path
+// in kRoutedPath.
+void RenderPathRules(std::string& text);
 
 // Finds the client in X-Forwarded-For: the last address that is no proxy's. A
 // trusted proxy may send X-Real-IP instead. In HTTP mode, it precedes the

@@ -327,6 +327,8 @@ void ReadMode(PortLabels& labels, const discovery::ServicePort& declared,
   const std::string balance =
       labels.Checked("BALANCE", IfInvalid::kIgnoreLabel, is_algorithm,
                      "roundrobin, leastconn, random, source or uri");
+  // The default spares a slow instance. Templates expect that of marathon-lb.
+  if (exposure.templates.empty()) exposure.balance = "leastconn";
   if (!balance.empty()) exposure.balance = balance;
   const auto is_mode = [](absl::string_view text) {
     return text == "http" || text == "tcp";
@@ -368,12 +370,12 @@ bool ReadPort(const LabelValues& values, PortRequest& port) {
   ReadListener(labels, exposure);
   ReadHttp(labels, exposure);
   ReadAcme(labels, exposure);
-  ReadMode(labels, declared, port);
   for (const auto& [key, value] : values) {
     if (!IsTemplateKey(key) || labels.Text(key).empty()) continue;
     exposure.templates.emplace(key, value);
     exposure.check = declared.check;
   }
+  ReadMode(labels, declared, port);
   CheckOptionLabels(labels, port);
   if (exposure.bind.port == 0 && exposure.hosts.empty()) {
     labels.Fail("PORT", IfInvalid::kRefusePort,

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <functional>
 #include <set>
 #include <string>
 #include <utility>
@@ -11,9 +10,11 @@
 #include "absl/strings/str_split.h"
 #include "core/network/addresses/public_address.h"
 #include "core/network/haproxy/config.h"
+#include "core/network/haproxy/error_delay.h"
 #include "core/network/haproxy/first_certificate.h"
 #include "core/network/haproxy/health.h"
 #include "core/network/haproxy/http_rules.h"
+#include "core/network/haproxy/route_map.h"
 #include "core/network/haproxy/saved_config.h"
 #include "core/network/haproxy/syntax.h"
 #include "core/network/haproxy/templates.h"
@@ -26,9 +27,10 @@ namespace {
 // An answer may pause for long, so TCP keep-alives find the peers that are
 // dead. `option abortonclose` would free the connections to a hung instance
 // sooner, but it can drop the requests of clients that shut down their sending
-// side.
+// side. It is the default since HAProxy 3.3.
 constexpr char kDefaults[] = R"(
 defaults
+  no option abortonclose
   option redispatch 1
   retries 3
   timeout connect 2s
@@ -45,6 +47,16 @@ defaults
   srvtcpka-idle 5s
   srvtcpka-intvl 2s
   srvtcpka-cnt 3
+)";
+
+// Before 3.1, which adapts the window of HTTP/2, an upload advances by 64 KiB
+// in each round trip. The price of 1 MiB is that an upload to a slow instance
+// can delay the other requests of its connection.
+constexpr char kUploadWindow[] = R"(.if !version_atleast(2.8)
+  tune.h2.initial-window-size 1048576
+.elif !version_atleast(3.1)
+  tune.h2.fe.initial-window-size 1048576
+.endif
 )";
 
 constexpr char kSetHost[] =
@@ -155,34 +167,12 @@ void RenderStats(const Config& config, const Settings& settings,
   Line(text, ".endif");
 }
 
-void RenderRoutes(const Config& config, std::string& text) {
-  struct Route {
-    std::string path;
-    std::string hosts;
-    const std::string* backend;
-  };
-  std::vector<Route> routes;
+// HAProxy checks that a backend suits the frontend only if a rule names it, and
+// a template can make it unsuitable.
+void RenderTemplateGuards(const Config& config, std::string& text) {
   for (const auto& [name, proxy] : config) {
-    const Exposure& exposure = proxy.exposure;
-    const auto add = [&](const std::string& path) {
-      std::string hosts;
-      for (const std::string& host : exposure.hosts) {
-        if (exposure.lost_routes.contains(host + path)) continue;
-        absl::StrAppend(&hosts, " ", host);
-      }
-      if (!hosts.empty()) routes.push_back({path, hosts, &name});
-    };
-    if (exposure.paths.empty()) add("/");
-    for (const std::string& path : exposure.paths) add(path);
-  }
-  // The first rule that matches wins.
-  std::ranges::stable_sort(routes, std::greater<>(), [](const Route& route) {
-    return route.path.size();
-  });
-  for (const Route& route : routes) {
-    Line(text, "use_backend ", *route.backend, " if { var(txn.host) -m str",
-         route.hosts, " }",
-         route.path == "/" ? "" : " { path_beg " + route.path + " }");
+    if (!proxy.exposure.hosts.empty() && !proxy.exposure.templates.empty())
+      Line(text, "use_backend ", name, " if FALSE");
   }
 }
 
@@ -230,6 +220,15 @@ void RenderHealth(std::string& text) {
   Line(text, kAnswer, "status 200 string ok if health");
 }
 
+// The floating address's probe must not queue behind the clients of a full
+// port.
+void RenderProbeSocket(std::string& text) {
+  text += "\nfrontend probes\n";
+  Line(text, "bind unix@health.sock mode 600");
+  Line(text, "mode http");
+  RenderHealth(text);
+}
+
 // The path holds a secret, so it is not logged. The body is never unpacked.
 void RenderHookRules(std::string& text) {
   Line(text, "acl hook path_reg '^", kPublicHooksPath, "[^/]+/[^/]+$'");
@@ -252,8 +251,9 @@ void RenderBind(const io::Endpoint& address, absl::string_view options,
     absl::StrAppend(&text, kIpv6Bind, address.port, " v6only", options, "\n");
 }
 
-void RenderVirtualHosts(const Config& config, const Settings& settings,
-                        const ClientSettings& clients, std::string& text) {
+void RenderVirtualHosts(const Config& config, const RouteMap& routes,
+                        const Settings& settings, const ClientSettings& clients,
+                        std::string& text) {
   if (settings.http_port == 0 && !settings.serves_https()) return;
   text += "\nfrontend virtual_hosts\n";
   if (settings.http_port != 0) {
@@ -268,7 +268,11 @@ void RenderVirtualHosts(const Config& config, const Settings& settings,
   Line(text, kSetHost);
   if (clients.answers_health) RenderHealth(text);
   RenderChallenges(settings.public_certificates, text);
-  RenderPathRules(config, text);
+  if (routes.has_paths) RenderPathRules(text);
+  if (!routes.entries.empty()) {
+    Line(text, "http-request set-var(req.route) ",
+         RouteLookup("txn.host", kRouteOf, kRoutedPath));
+  }
   if (clients.hook_port != 0) RenderHookRules(text);
   if (settings.hands_over) {
     Line(text, HandOverBind("http"));
@@ -279,7 +283,9 @@ void RenderVirtualHosts(const Config& config, const Settings& settings,
   }
   if (clients.hook_port != 0)
     Line(text, "use_backend ", kHooksBackend, " if METH_POST hook");
-  RenderRoutes(config, text);
+  if (!routes.entries.empty())
+    Line(text, "use_backend %[var(req.route)] if { var(req.route) -m found }");
+  RenderTemplateGuards(config, text);
   // An app with one of these ports and no host name gets all other requests.
   for (const auto& [name, proxy] : config) {
     const uint16_t port = proxy.exposure.bind.port;
@@ -479,25 +485,34 @@ void RenderProxy(const std::string& name, const Proxy& proxy,
   }
   RenderTemplate("BACKEND_HEAD", context, text);
   if (exposure.http) RenderHttp(context, proxy, settings, clients, text);
+  if (exposure.http && exposure.balance == "leastconn")
+    absl::StrAppend(&text, ".if feature(LUA)\n  ", kErrorDelayRule,
+                    "\n.endif\n");
   if (hands_over) RenderHandOver(handed_over, text);
   RenderServers(context, proxy, text);
   if (proxy.options.gets_every_client) RenderForEveryClient(proxy, text);
 }
 
-}  // namespace
+// Each frontend may have `max_connections`. When one is full, these remain for
+// the others, the statistics and the probes. With the setting's maximum, they
+// still fit the unit's limit of open files.
+uint32_t SpareConnections(const Settings& settings) {
+  return std::clamp<uint32_t>(settings.max_connections / 4, 16, 2000);
+}
 
-std::string Render(const Config& config, const Settings& settings,
-                   const ClientSettings& clients) {
-  std::string text =
-      "# Written by marathon-haproxy, which overwrites any change.\n";
-  absl::StrAppend(&text, clients.ipv6_is_opt_in ? "" : kIpv6ByDefaultComment,
-                  "\nglobal\n");
-  Line(text, "maxconn ", settings.max_connections);
+void RenderGlobal(const Settings& settings, std::string& text) {
+  text += "\nglobal\n";
+  Line(text, "maxconn ", settings.max_connections + SpareConnections(settings));
   Line(text, "no strict-limits");
   // Otherwise another HAProxy could take a share of a port's connections.
   Line(text, "noreuseport");
   Line(text, "spread-checks 5");
   Line(text, "hard-stop-after 24h");
+  // Since 3.3, HAProxy would otherwise end a worker after 50 reloads.
+  Line(text, "mworker-max-reloads 1000000");
+  text += kUploadWindow;
+  absl::StrAppend(&text, ".if feature(LUA)\n  lua-load ", kErrorDelayFile,
+                  "\n.endif\n");
   // This leaves 32 KiB for the headers that arrive, and 8 KiB for ours.
   Line(text, "tune.bufsize 40960");
   Line(text, "tune.maxrewrite 8192");
@@ -520,17 +535,40 @@ std::string Render(const Config& config, const Settings& settings,
       !settings.serves_https()) {
     Line(text, "stats socket unix@stats.sock mode 600 level user");
   }
+}
+
+void RenderDefaults(const Settings& settings, const ClientSettings& clients,
+                    std::string& text) {
   text += kDefaults;
-  // A proxy must close first, or its next request may be lost. Cloudflare keeps
-  // an idle connection for 15 minutes.
-  if (clients.has_proxies()) Line(text, "timeout http-keep-alive 20m");
+  Line(text, "maxconn ", settings.max_connections);
+  if (clients.crowded) {
+    Line(text, "timeout http-keep-alive 10s");
+  } else if (clients.has_proxies()) {
+    // A proxy must close first, or its next request may be lost. Cloudflare
+    // keeps an idle connection for 15 minutes.
+    Line(text, "timeout http-keep-alive 20m");
+  }
+}
+
+}  // namespace
+
+std::string Render(const Config& config, const Settings& settings,
+                   const ClientSettings& clients) {
+  std::string text =
+      "# Written by marathon-haproxy, which overwrites any change.\n";
+  if (!clients.ipv6_is_opt_in) text += kIpv6ByDefaultComment;
+  RenderGlobal(settings, text);
+  RenderDefaults(settings, clients, text);
   RenderStats(config, settings, text);
-  RenderVirtualHosts(config, settings, clients, text);
+  if (clients.answers_health) RenderProbeSocket(text);
+  const RouteMap routes = MapRoutes(config);
+  RenderVirtualHosts(config, routes, settings, clients, text);
   for (const auto& [name, proxy] : config) {
     RenderProxy(name, proxy, settings, clients, text);
   }
   if (settings.hands_over) RenderSuccession(config, settings, text);
   if (clients.hook_port != 0) RenderHooksBackend(clients.hook_port, text);
+  RenderRouteMap(routes, text);
   return text;
 }
 

@@ -82,6 +82,10 @@ void Reporter::SetHttps(bool has_https) {
   if (std::exchange(has_https_, has_https) != has_https && body_) SendSoon();
 }
 
+void Reporter::SetFull(bool is_full) {
+  if (std::exchange(is_full_, is_full) != is_full && body_) SendSoon();
+}
+
 void Reporter::SetFloating(const std::string& address,
                            const std::string& state) {
   if (address == address_ && state == floating_) return;
@@ -134,6 +138,7 @@ void Reporter::Send() {
     break;
   }
   if (down_) out.Key("down").Bool(true);
+  if (is_full_) out.Key("full").Bool(true);
   if (!dropped_.empty()) {
     out.Key("dropped").StartArray();
     for (const std::string& task_id : dropped_) out.String(task_id);

@@ -53,6 +53,9 @@ class Reporter {
   // Takes Updater::has_https().
   void SetHttps(bool has_https);
 
+  // Takes Crowding::State::full.
+  void SetFull(bool is_full);
+
   // Offers this balancer, which has the IP address `address`, for the floating
   // address. `state` is answers::Balancer::floating.
   void SetFloating(const std::string& address, const std::string& state);
@@ -89,6 +92,7 @@ class Reporter {
   bool down_ = false;
   std::map<std::string, std::string> loaded_;  // Versions, by app id.
   bool has_https_ = true;
+  bool is_full_ = false;
   std::string probes_;
   bool holds_deployment_ = false;
   // The calls are numbered, since one may recur while its report is under way.

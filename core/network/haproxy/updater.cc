@@ -57,6 +57,11 @@ void Updater::SetCertificates(const PublicCertificates& certificates,
   if (services_ != nullptr) Step();
 }
 
+void Updater::SetCrowded(bool crowded) {
+  clients.crowded = crowded;
+  if (services_ != nullptr) Step();
+}
+
 BuiltConfig Updater::Build() {
   const auto build = [this] {
     return BuildConfig(
@@ -104,6 +109,7 @@ void Updater::Step() {
   };
   const bool needs_reload =
       !running_ || certificates_changed_ ||
+      (clients.crowded && !loaded_as_crowded_) ||
       !HaveSameProxies(*running_, wanted.config) ||
       !std::ranges::equal(*running_, wanted.config, same_servers) ||
       CountRetired(*running_) > kMaxRetired;
@@ -155,7 +161,8 @@ void Updater::Execute(std::vector<std::string> commands) {
 void Updater::Reload(Config wanted) {
   busy_ = true;
   std::string text = TextOf(wanted);
-  haproxy_.Load(std::move(text), [this, wanted = std::move(wanted)](
+  haproxy_.Load(std::move(text), [this, wanted = std::move(wanted),
+                                  crowded = clients.crowded](
                                      const absl::Status& status) mutable {
     busy_ = false;
     reload_failed_ = !status.ok();
@@ -165,6 +172,7 @@ void Updater::Reload(Config wanted) {
                 << " service ports";
       running_ = std::move(wanted);
       certificates_changed_ = false;
+      loaded_as_crowded_ = crowded;
       // The comments may have changed during the reload.
       if (!comments) save_at_.reset();
     } else {

@@ -64,6 +64,10 @@ class Updater {
   void SetCertificates(const PublicCertificates& certificates,
                        const std::string& error);
 
+  // Becoming crowded causes a reload; see crowding.h. The way back waits for a
+  // reload that is needed anyway, since each one leaves a worker behind.
+  void SetCrowded(bool crowded);
+
   struct Counters {
     int64_t reloads = 0;
     int64_t failed_reloads = 0;
@@ -106,6 +110,7 @@ class Updater {
   std::optional<Problems> problems_;
   Causes causes_;
   Counters counters_;
+  bool loaded_as_crowded_ = false;
   bool reload_failed_ = false;
   bool busy_ = false;
   bool reload_paused_ = false;

@@ -5,6 +5,7 @@
 set -eu
 
 readonly REQUEST=$1
+readonly SOCKET=${REQUEST%/*}/health.sock
 readonly HOOK=/etc/marathon-haproxy/floating-address-hook
 readonly FORMAT='^[0-9]{1,5}( [0-9]{1,3}(\.[0-9]{1,3}){3}){2,}$'
 daemon='' applied='' state=''
@@ -41,6 +42,11 @@ configuration() {
   local probe link
   probe="$(command -v curl) -so /dev/null -m 3"
   probe+=" http://127.0.0.1:$port/_quorate/health"
+  # Unlike the port, the socket answers while clients fill HAProxy. The HAProxy
+  # of an earlier release lacks it.
+  if $probe -m 1 --unix-socket "$SOCKET"; then
+    probe+=" --unix-socket $SOCKET"
+  fi
   link=$(ip -o -4 route show match "$address" scope link |
     awk '{ print $3; exit }')
   cat <<END

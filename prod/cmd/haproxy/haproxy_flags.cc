@@ -92,7 +92,7 @@ void HaproxyFlags::AddTo(flags::FlagSet* flags) {
       .ValueName("PROGRAM");
   flags
       ->Add(&settings_.max_connections, "max_connections",
-            "HAProxy's maxconn: further clients wait.")
+            "The clients of one port, or of all sites: further ones wait.")
       .Check([](uint32_t count) {
         return Require(count >= 1 && count <= 10'000'000,
                        "must be between 1 and 10000000");

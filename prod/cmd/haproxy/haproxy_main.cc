@@ -237,7 +237,8 @@ struct Lifecycle {
 
   // Offers this load balancer to clients, and reports on it.
   void Announce(EventLoop& loop, Environment& environment,
-                const HaproxyFlags& values, discovery::Watcher& watcher) {
+                const HaproxyFlags& values, discovery::Watcher& watcher,
+                haproxy::Updater& updater) {
     reporter.emplace(loop, watcher, values.name());
     ReportRenaming(environment.disk(), values, *reporter);
     const haproxy::Settings settings = values.settings();
@@ -251,9 +252,14 @@ struct Lifecycle {
     }
     prober.emplace(loop, probe_network.emplace(&loop), *reporter);
     // Before the first services are loaded, an empty HAProxy is not fit.
-    health.emplace(&loop, *process, [this, &watcher] {
-      return has_settled && watcher.following();
-    });
+    health.emplace(
+        &loop, *process,
+        [this, &watcher] { return has_settled && watcher.following(); },
+        settings.max_connections);
+    health->on_crowding = [this, &updater](haproxy::Crowding::State state) {
+      reporter->SetFull(state.full);
+      updater.SetCrowded(state.crowded);
+    };
     floating.emplace(environment, values.work_dir(),
                      values.settings().http_port, watcher, *reporter);
     if (!CanFloat(values.settings())) floating->Stop();
@@ -365,7 +371,7 @@ std::string FindHaproxy(const HaproxyFlags& values) {
     parts.systemd->Ready();
     watcher = &FollowClusters(marathon, old, clusters, updater,
                               [&] { parts.OnChange(certificates, *watcher); });
-    parts.Announce(loop, environment, values, *watcher);
+    parts.Announce(loop, environment, values, *watcher, updater);
   });
   environment.Run();
 }

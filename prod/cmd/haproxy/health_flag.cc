@@ -35,13 +35,14 @@ void HealthFlag::Poll() {
           ? ""
           : absl::StrCat("@1 set var ", haproxy::kUnfitVariable, " int(",
                          fit_ == true && !withdrawn_ ? 0 : 1, ");");
-  call_ = CallMasterCli(
-      loop_, haproxy_.socket_path(),
-      absl::StrCat("experimental-mode on;", verdict, "@1 get var ",
-                   haproxy::kProbedVariable, ";@1 show servers state"),
-      [this, changes = haproxy_.changes()](const auto& result) {
-        OnListing(result.value_or(""), changes);
-      });
+  call_ =
+      CallMasterCli(loop_, haproxy_.socket_path(),
+                    absl::StrCat("experimental-mode on;", verdict,
+                                 "@1 get var ", haproxy::kProbedVariable,
+                                 ";@1 show info;@1 show servers state"),
+                    [this, changes = haproxy_.changes()](const auto& result) {
+                      OnListing(result.value_or(""), changes);
+                    });
 }
 
 void HealthFlag::OnListing(const std::string& output, uint64_t changes) {
@@ -58,9 +59,23 @@ void HealthFlag::OnListing(const std::string& output, uint64_t changes) {
       empty_at_ = changes;
     }
   }
+  JudgeCrowding(output);
+  // Only further polls can end the report.
+  if (crowding_state_.full) empty_at_.reset();
   EndDeadSessions(output);
   PollAfter(pause);
   if (after_listing_) AwaitNotice(std::exchange(after_listing_, nullptr));
+}
+
+void HealthFlag::JudgeCrowding(const std::string& output) {
+  const haproxy::Crowding::State state = crowding_.Judge(output, loop_->Now());
+  const haproxy::Crowding::State before = std::exchange(crowding_state_, state);
+  LOG_IF(WARNING, state.crowded && !before.crowded)
+      << "HAProxy is near --max_connections, so it will close idle connections "
+         "sooner";
+  LOG_IF(WARNING, state.full && !before.full)
+      << "HAProxy is full, and new clients may wait; raise --max_connections";
+  if (state != before) on_crowding(state);
 }
 
 void HealthFlag::PollAfter(io::Duration pause) {

@@ -1,5 +1,6 @@
 // Keeps the answer of HAProxy's health URL up to date, and ends the sessions of
-// dead servers (core/network/haproxy/health.h).
+// dead servers (core/network/haproxy/health.h). Its polls also count the
+// connections.
 
 #ifndef QUORATE_PROD_CMD_HAPROXY_HEALTH_FLAG_H_
 #define QUORATE_PROD_CMD_HAPROXY_HEALTH_FLAG_H_
@@ -11,6 +12,7 @@
 #include <string>
 #include <utility>
 
+#include "core/network/haproxy/crowding.h"
 #include "core/network/haproxy/health.h"
 #include "prod/cmd/haproxy/managed_haproxy.h"
 #include "prod/cmd/haproxy/master_socket.h"
@@ -21,12 +23,16 @@ class HealthFlag {
  public:
   // `haproxy` outlives this object.
   HealthFlag(EventLoop* loop, const ManagedHaproxy& haproxy,
-             std::function<bool()> follows_marathon)
+             std::function<bool()> follows_marathon, uint32_t max_connections)
       : loop_(loop),
         haproxy_(haproxy),
-        follows_marathon_(std::move(follows_marathon)) {
+        follows_marathon_(std::move(follows_marathon)),
+        crowding_(max_connections) {
     Poll();
   }
+
+  // Called with each change. Set it before the event loop runs again.
+  std::function<void(haproxy::Crowding::State)> on_crowding;
 
   // HAProxy may have new servers.
   void Wake();
@@ -41,11 +47,14 @@ class HealthFlag {
   // Polls after `pause`, or later if that could not tell anything new.
   void PollAfter(io::Duration pause);
   void AwaitNotice(const std::function<void()>& done);
+  void JudgeCrowding(const std::string& output);
   void EndDeadSessions(const std::string& servers);
 
   EventLoop* const loop_;
   const ManagedHaproxy& haproxy_;
   const std::function<bool()> follows_marathon_;
+  haproxy::Crowding crowding_;
+  haproxy::Crowding::State crowding_state_;
   haproxy::Fitness fitness_;
   std::optional<bool> fit_;
   bool probed_ = false;

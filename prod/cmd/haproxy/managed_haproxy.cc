@@ -16,7 +16,9 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/network/haproxy/config.h"
+#include "core/network/haproxy/error_delay.h"
 #include "core/network/haproxy/health.h"
+#include "core/network/haproxy/route_map.h"
 #include "io/status_macros.h"
 #include "prod/cmd/haproxy/ipv6_binds.h"
 
@@ -93,6 +95,19 @@ void ManagedHaproxy::Start(std::string fallback,
   } else if (!absl::IsNotFound(saved.status())) {
     return Fail(saved.status());
   }
+  // Checks need these files too, and an earlier release's HAProxy has none.
+  route_map_ = haproxy::RouteMapFileOf(saved_);
+  for (const auto& [name, text] :
+       {std::pair(haproxy::kRouteMapFile, *route_map_),
+        {haproxy::kErrorDelayFile, haproxy::kErrorDelayScript}}) {
+    const std::string path = absl::StrCat(work_dir_, "/", name);
+    const absl::StatusOr<std::string> found =
+        environment_.disk().ReadFile(path);
+    if (found.ok() && *found == text) continue;
+    const absl::Status written =
+        environment_.disk().WriteFileDurably(path, text);
+    if (!written.ok()) return Fail(written);
+  }
   auto adopted = MasterProcess::Adopt(loop_, environment_.disk(), pid_path_,
                                       [this] { OnExit(); });
   if (absl::IsNotFound(adopted.status())) {
@@ -139,8 +154,7 @@ std::string ManagedHaproxy::UsablePartOfSaved() {
 
 void ManagedHaproxy::SpawnWith(std::string config) {
   SetLoaded(std::move(config));
-  const absl::Status written =
-      environment_.disk().WriteFileDurably(config_path_, loaded_);
+  const absl::Status written = WriteNow(loaded_);
   written.ok() ? Spawn() : Fail(written);
 }
 
@@ -196,8 +210,7 @@ void ManagedHaproxy::OnExit() {
 void ManagedHaproxy::Fail(const absl::Status& status) {
   // After a failed start, the next one tries the whole saved configuration.
   if (on_ready_ && !saved_.empty() && loaded_ != saved_) {
-    const absl::Status restored =
-        environment_.disk().WriteFileDurably(config_path_, saved_);
+    const absl::Status restored = WriteNow(saved_);
     LOG_IF(ERROR, !restored.ok())
         << "failed to restore HAProxy's configuration: " << restored.message();
   }
@@ -232,20 +245,30 @@ void ManagedHaproxy::SetLoaded(std::string config) {
   }
 }
 
-void ManagedHaproxy::Write(const std::string& path, std::string text,
-                           Done done) {
+// After a crash between the two files, Start copies the map again.
+absl::Status ManagedHaproxy::WriteNow(const std::string& config) {
+  io::Disk& disk = environment_.disk();
+  std::string route_map = haproxy::RouteMapFileOf(config);
+  if (route_map != route_map_) {
+    route_map_.reset();
+    RETURN_IF_ERROR(disk.WriteFileDurably(
+        absl::StrCat(work_dir_, "/", haproxy::kRouteMapFile), route_map));
+    route_map_ = std::move(route_map);
+  }
+  return disk.WriteFileDurably(config_path_, config);
+}
+
+void ManagedHaproxy::Write(std::string config, Done done) {
   const auto status = std::make_shared<absl::Status>();
-  work_queue_->Run(
-      [this, path, text = std::move(text), status] {
-        *status = environment_.disk().WriteFileDurably(path, text);
-      },
-      [status, done = std::move(done)] { done(*status); });
+  work_queue_->Run([this, config = std::move(config),
+                    status] { *status = WriteNow(config); },
+                   [status, done = std::move(done)] { done(*status); });
 }
 
 void ManagedHaproxy::Save(std::string config) {
   config = WithLoadedIpv6(config, loaded_);
   loaded_ = config;
-  Write(config_path_, std::move(config), [](const absl::Status& status) {
+  Write(std::move(config), [](const absl::Status& status) {
     LOG_IF(ERROR, !status.ok())
         << "failed to save HAProxy's configuration: " << status.message();
   });
@@ -297,16 +320,21 @@ void ManagedHaproxy::Load(std::string config, Done done) {
   });
 }
 
+// The check reads the map of the previous configuration, but any map is valid.
+ToolCall ManagedHaproxy::CheckOf(const std::string& config) const {
+  return {.arguments = {program_, "-C", work_dir_, "-c", "-f", "/dev/stdin"},
+          .input = config};
+}
+
 void ManagedHaproxy::LoadAtOnce(std::string config, Done done) {
   config = WithUsableIpv6(config, loaded_);
-  const ToolCall check{.arguments = {program_, "-c", "-f", "/dev/stdin"},
-                       .input = config};
+  const ToolCall check = CheckOf(config);
   job_ = tools_.Run(check, [this, config = std::move(config),
                             done = std::move(done)](const ToolResult& result) {
     if (!result.status.ok()) {
       return done(absl::InvalidArgumentError(result.status.message()));
     }
-    Write(config_path_, config, [=, this](const absl::Status& status) {
+    Write(config, [=, this](const absl::Status& status) {
       if (status.ok()) return Reload(config, done);
       done(absl::InvalidArgumentError(status.message()));
     });
@@ -319,12 +347,10 @@ void ManagedHaproxy::Check(const std::string& config, const Done& done) {
     check_.reset();
     done(absl::DeadlineExceededError("the check did not end within 30 s"));
   });
-  check_ = tools_.Run(
-      {.arguments = {program_, "-c", "-f", "/dev/stdin"}, .input = config},
-      [this, done](const ToolResult& result) {
-        check_timeout_.Cancel();
-        done(FirstAlert(result));
-      });
+  check_ = tools_.Run(CheckOf(config), [this, done](const ToolResult& result) {
+    check_timeout_.Cancel();
+    done(FirstAlert(result));
+  });
 }
 
 // A signal sent during a reload may be lost, so this uses the master CLI, and

@@ -1,9 +1,12 @@
 // Runs HAProxy in master-worker mode, with its files in one directory:
 //
 //   haproxy.cfg   the last configuration that was loaded
+//   routes.map    its routes, which are copied from its comments
+//   delay.lua     see error_delay.h
 //   crt-list      the paths of the certificates
 //   haproxy.pid   the master process
 //   master.sock   the master CLI
+//   health.sock   the health URL, for floating_address.sh
 //   other *.sock  where replaced workers pass their last requests on
 
 #ifndef QUORATE_PROD_CMD_HAPROXY_MANAGED_HAPROXY_H_
@@ -14,6 +17,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -70,7 +74,11 @@ class ManagedHaproxy final : public haproxy::Haproxy {
   void OnExit();
   void Fail(const absl::Status& status);
 
-  void Write(const std::string& path, std::string text, Done done);
+  // Writes haproxy.cfg and its map. Once HAProxy is ready, only the work queue
+  // may call it.
+  absl::Status WriteNow(const std::string& config);
+  void Write(std::string config, Done done);
+  ToolCall CheckOf(const std::string& config) const;
   // Whether another address of its port is loaded, and one includes the other.
   bool OverlapsLoaded(const io::Endpoint& address) const;
   // Calls `done` when HAProxy could listen at all of them, or at the deadline.
@@ -100,6 +108,7 @@ class ManagedHaproxy final : public haproxy::Haproxy {
   bool stopping_ = false;
   uint64_t changes_ = 0;
   std::string loaded_;
+  std::optional<std::string> route_map_;  // That file's content, if known.
   // The IP addresses that `loaded_` binds, by port.
   std::map<uint16_t, std::set<std::string>> ports_;
   std::deque<std::string> commands_;

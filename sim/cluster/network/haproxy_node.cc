@@ -8,12 +8,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "core/network/discovery/service.h"
 #include "core/network/discovery/watcher.h"
 #include "core/network/haproxy/certificate_copy.h"
 #include "core/network/haproxy/cluster_union.h"
 #include "core/network/haproxy/prober.h"
 #include "core/network/haproxy/reporter.h"
+#include "core/network/haproxy/route_map.h"
 #include "core/network/haproxy/updater.h"
 #include "sim/cluster/network/https_model.h"
 
@@ -38,15 +40,17 @@ io::Endpoint EndpointOf(const std::string& text) {
   return io::ParseEndpoint(text).value_or(io::Endpoint());
 }
 
-// The hosts of "use_backend NAME if { var(txn.host) -m str HOST... }". Empty
-// for any other line, and for a rule with a further condition.
-Words RoutedHosts(const Words& words) {
-  const auto match = std::ranges::find(words, "str");
-  if (words[0] != "use_backend" || match == words.end() ||
-      std::ranges::count(words, "}") != 1) {
-    return {};
+// The backends that take all paths of their hosts, by host.
+std::map<std::string, std::string> BackendsOfHosts(absl::string_view config) {
+  std::map<std::string, std::string> backends;
+  const std::string route_map = haproxy::RouteMapFileOf(config);
+  for (absl::string_view line : absl::StrSplit(route_map, '\n')) {
+    std::pair<absl::string_view, absl::string_view> entry =
+        absl::StrSplit(line, ' ');
+    if (absl::ConsumeSuffix(&entry.first, haproxy::kRouteOf))
+      backends.emplace(entry.first, entry.second);
   }
-  return Words(match + 1, words.end() - 1);
+  return backends;
 }
 
 // Simulated containers have no sockets, so HaproxyNode::reaches decides.
@@ -256,15 +260,12 @@ std::set<io::Endpoint> HaproxyNode::Backend::Enabled() const {
 }
 
 void HaproxyNode::Load(absl::string_view config) {
-  backend_of_host_.clear();
+  backend_of_host_ = BackendsOfHosts(config);
   backends_.clear();
   Backend* backend = nullptr;
   for (absl::string_view line : absl::StrSplit(config, '\n')) {
     const Words words = absl::StrSplit(line, ' ', absl::SkipEmpty());
     if (words.size() < 2) continue;
-    for (const std::string& host : RoutedHosts(words)) {
-      backend_of_host_.emplace(host, words[1]);  // The first rule wins.
-    }
     if (words[0] == "listen" || words[0] == "backend")
       backend = &backends_[words[1]];
     if (backend == nullptr) continue;
