@@ -221,10 +221,8 @@ absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
   if (spec.program.empty() || spec.arguments.empty())
     return absl::InvalidArgumentError("a container without a program");
   RETURN_IF_ERROR(Load());
-  if (containers_.count(spec.id) > 0) {
-    return absl::AlreadyExistsError(
-        absl::StrCat("container ", spec.id, " exists"));
-  }
+  if (containers_.contains(spec.id))
+    return absl::AlreadyExistsError("container " + spec.id + " exists");
   auto container = std::make_unique<Container>();
   container->id = spec.id;
   container->may_have_children = false;
