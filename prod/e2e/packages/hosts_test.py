@@ -11,6 +11,8 @@ from prod.e2e.packages.founded import run
 BASE = f"image: {founded.BUSYBOX}, stop_grace_period: 1s"
 # dd fills its buffer, and then waits for a reader.
 HOLD = "sh -c 'dd if=/dev/zero bs=%dM count=1 | sleep 9999'"
+# A service ends only with its main process.
+LEAK = "dd if=/dev/zero of=/dev/null bs=130M"
 FORK = "sh -c '(while :; do sleep 9999 & done); exec sleep 9999'"
 
 
@@ -52,7 +54,7 @@ services:
         deploy: {{mode: global}}}}
 """,
     "leak/compose.yaml":
-        f'services: {{app: {{{BASE}, command: "{HOLD % 130}"}}}}',
+        f'services: {{app: {{{BASE}, command: "{LEAK}"}}}}',
     "fork/compose.yaml": f'services: {{app: {{{BASE}, command: "{FORK}"}}}}',
 }
 
