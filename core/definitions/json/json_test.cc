@@ -207,7 +207,7 @@ TEST(StoredForm, KeepsBothSidesOfAChange) {
 
 TEST(StoredForm, KeepsWhatAChangeMeans) {
   TestCatalog catalog;
-  ASSERT_EQ(catalog.PostGroup("{'id':'g','apps':[{'id':'a','cmd':'a'}]}"),
+  ASSERT_EQ(catalog.PostGroup("{'id':'g','apps':[{'id':'a','cmd':'old'}]}"),
             "ok");
   Change change = catalog.last_change();
   change.declares_replicas = true;
@@ -228,9 +228,9 @@ TEST(StoredForm, KeepsWhatAChangeMeans) {
 
 TEST(StoredForm, RecognizesARollbackInARecordWithoutAMeaning) {
   TestCatalog catalog;
-  ASSERT_EQ(catalog.PostGroup("{'id':'g','apps':[{'id':'a','cmd':'a'}]}"),
+  ASSERT_EQ(catalog.PostGroup("{'id':'g','apps':[{'id':'a','cmd':'old'}]}"),
             "ok");
-  ASSERT_EQ(catalog.PutGroup("/g", "{'apps':[{'id':'a','cmd':'b'}]}"), "ok");
+  ASSERT_EQ(catalog.PutGroup("/g", "{'apps':[{'id':'a','cmd':'new'}]}"), "ok");
   const auto goes_back = [](const Change& change) {
     const std::string record = absl::StrReplaceAll(
         EncodeChange(change), {{R"("kind":"edit")", R"("other":0)"}});

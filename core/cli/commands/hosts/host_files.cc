@@ -16,6 +16,8 @@ namespace quorate::cli::commands {
 namespace {
 
 constexpr char kLockFile[] = "/run/mesos-host.lock";
+// The directory of keys has this name while it is made or removed.
+constexpr char kDraftKeys[] = "/etc/mesos-security.draft";
 // What the work directories held before a trial. A null byte ends each path.
 constexpr char kBeforeTrialFile[] = "host/before-trial";
 // The master, Marathon and Chronos are in it, and read the same logins.

@@ -31,9 +31,6 @@ inline constexpr char kRestoringFile[] = "host/restoring";
 inline constexpr char kTrialFile[] = "agent/trial";
 inline constexpr char kAdminLoginFile[] = "admin/credential.json";
 
-// The directory of keys has this name while it is made or removed.
-inline constexpr char kDraftKeys[] = "/etc/mesos-security.draft";
-
 std::string KeyPath(absl::string_view name);
 // False for a file that this user may not see. Any other error ends the
 // command, since these files decide whether data is kept.

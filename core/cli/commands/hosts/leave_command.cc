@@ -108,10 +108,10 @@ LocalMember RequireMember(Session& session) {
   return *std::move(member);
 }
 
+// A user who cannot lock this host may still remove another one.
 bool FinishRemovalOfKeys(Session& session) {
-  if (!session.host().Exists(kDraftKeys)) return false;
-  const auto lock = session.Check(LockHost(session.host()));
-  return session.Check(RemoveDraftKeys(session.host()));
+  const auto lock = LockHost(session.host());
+  return lock.ok() && session.Check(RemoveDraftKeys(session.host()));
 }
 
 // The keys go last, so that a repeated command still knows the trial.
@@ -222,7 +222,7 @@ void LeaveCluster(Session& session) {
       session.Check(ReadLocalMember(session.host()));
   std::string result;
   // The last step of an earlier command may have been interrupted.
-  if (!member && session.host().IsRoot() && FinishRemovalOfKeys(session) &&
+  if (!member && FinishRemovalOfKeys(session) &&
       (words.empty() ||
        words[0] == absl::AsciiStrToLower(session.host().Name()))) {
     result = "This host is in no cluster. Its remaining keys are deleted.";
