@@ -104,7 +104,7 @@ void JoinedCluster::Recover() {
   network_.ClearAllFaults();
   for (const auto& host : hosts_) host->StartUnits();
   const auto serves = [](JoinedHost* host) {
-    return !host->role || host->registered();
+    return !host->role || host->registered() || host->knows_its_removal();
   };
   if (!world_.RunUntil([&] { return std::ranges::all_of(members_, serves); },
                        kHealthBound)) {
