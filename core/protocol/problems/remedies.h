@@ -140,7 +140,7 @@ inline constexpr RemedyCommand kSimulatedRemedies[] = {
     {Remedy::kListTransfers, "volume transfers $0"},
 };
 
-// The simulator lacks these commands.
+// prod/e2e/packages/remedies_test.py runs these on real hosts.
 inline constexpr RemedyCommand kRemediesOnHosts[] = {
     {Remedy::kShowOutput, "logs $0"},
     {Remedy::kListEndedTasks, "events --tasks $0"},
