@@ -399,7 +399,7 @@ export const formWalks = {
 
     leaving.questions = 0;
     await page.goto(`${master}#/new`);
-    await follow("Cancel");
+    await press("Cancel");
     await page.goto(`${master}#/new-project`);
     assert.equal(leaving.questions, 0);
     await fill("Repository", "git://localhost/a");

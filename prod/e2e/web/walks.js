@@ -214,7 +214,7 @@ const walks = {
     await fill("JSON", JSON.stringify({ ...stored, id: "/copy" }));
     await press("Deploy");
     await see("must stay /kept");
-    await follow("Cancel");
+    await press("Cancel");
     await confirm("Destroy");
   },
 

@@ -12,13 +12,17 @@ import { App } from "./app/app";
 import { LoginPage } from "./app/login";
 import { checkSession, session } from "./lib/session";
 import { useStore } from "./lib/store";
-import { Empty } from "./ui/parts";
+import { Blank } from "./ui/parts";
 
 function Root() {
   const { state, note } = useStore(session);
   if (state === "open") return <App />;
   if (state === "closed") return <LoginPage note={note} />;
-  return <main class="login">{note && <Empty title="Waiting for the server">{note}</Empty>}</main>;
+  return (
+    <main class="login">
+      {note && <Blank title="Waiting for the server">{note}</Blank>}
+    </main>
+  );
 }
 
 void checkSession();

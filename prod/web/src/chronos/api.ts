@@ -1,9 +1,8 @@
 /** What Chronos sends, and the URLs of its pages. */
 
-import { HttpError, masterPage, send } from "../lib/http";
+import { masterPage, send } from "../lib/http";
 import { useEach, useLive } from "../lib/live";
 import { href } from "../lib/route";
-import { Problem } from "../ui/editor";
 
 export const API = "v1/scheduler";
 
@@ -79,29 +78,39 @@ export interface Info {
   trial?: boolean;
 }
 
-export const jobUrl = (name: string) => `${API}/job/${encodeURIComponent(name)}`;
+export const jobUrl = (name: string) =>
+  `${API}/job/${encodeURIComponent(name)}`;
 export const jobLink = (name: string) => href(["jobs", name]);
 
 /** The service whose schedule makes this job: "/shop/report" for "report@shop". */
 export function serviceOfJob(name: string): string | undefined {
-  return name.includes("@") ? `/${name.split("@").reverse().join("/")}` : undefined;
+  return name.includes("@")
+    ? `/${name.split("@").reverse().join("/")}`
+    : undefined;
 }
 
 export function useSummaries() {
-  const { data, error } = useLive<{ jobs: Summary[] }>(`${API}/jobs/summary?recent=12`, {
-    gap: 500,
-  });
+  const { data, error } = useLive<{ jobs: Summary[] }>(
+    `${API}/jobs/summary?recent=12`,
+    {
+      gap: 500,
+    },
+  );
   return { data: data?.jobs, error };
 }
 
 /** The tasks of the runs of these jobs that Chronos still lists, newest first. */
 export function useAttempts(jobs: string[]): (Attempt & { job: string })[] {
   const lists = useEach<{ runs: Run[] }, { job: string }>(
-    jobs.length > 0 ? jobs.map((job) => ({ job, url: `${jobUrl(job)}/runs` })) : undefined,
+    jobs.length > 0
+      ? jobs.map((job) => ({ job, url: `${jobUrl(job)}/runs` }))
+      : undefined,
     3000,
   );
   return (lists.data ?? []).flatMap(({ job, runs }) =>
-    runs.flatMap(({ attempts }) => attempts.map((attempt) => ({ ...attempt, job }))),
+    runs.flatMap(({ attempts }) =>
+      attempts.map((attempt) => ({ ...attempt, job })),
+    ),
   );
 }
 
@@ -111,22 +120,11 @@ export function useInfo(): Info | undefined {
 }
 
 export function saveJob(job: Job): Promise<void> {
-  return send("POST", `${API}/${job.parents?.length ? "dependency" : "iso8601"}`, job);
-}
-
-const FIELD_CODE = "field=";
-
-/** A refusal in the form that Chronos gives it. */
-export function fieldError(path: string, problem: string, status = 400): HttpError {
-  return new HttpError(`'${path}': ${problem}`, status, undefined, [FIELD_CODE + path]);
-}
-
-/** Chronos reports one problem. */
-export function problemsOf({ codes, message }: HttpError): Problem[] {
-  const code = codes?.find((each) => each.startsWith(FIELD_CODE)) ?? "";
-  const path = decodeURIComponent(code.slice(FIELD_CODE.length));
-  const field = path.split(/\W/)[0];
-  return path && field ? [{ field, path, message: message.replace(`'${path}': `, "") }] : [];
+  return send(
+    "POST",
+    `${API}/${job.parents?.length ? "dependency" : "iso8601"}`,
+    job,
+  );
 }
 
 /** What the job is doing, or else how its last run ended. */

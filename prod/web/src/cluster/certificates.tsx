@@ -1,7 +1,7 @@
 import * as format from "../lib/format";
 import { send } from "../lib/http";
 import { useLive } from "../lib/live";
-import { useAdministers } from "../lib/rights";
+import { APPS, overAll, right } from "../lib/rights";
 import { Certificate, CertificateList } from "../marathon/answers";
 import { ask, Button } from "../ui/actions";
 import { text, time } from "../ui/columns";
@@ -10,6 +10,7 @@ import { Empty, Notice, Page, Status } from "../ui/parts";
 import { Column, LocalTable } from "../ui/table";
 
 const SETTINGS = "v2/quorate/acme";
+const ADMINISTERS = overAll(right("administer", APPS));
 const LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory";
 
 function askToTurnOn(): void {
@@ -18,13 +19,25 @@ function askToTurnOn(): void {
     body: (
       <>
         <p>
-          You accept the terms of service of this server. Each host name must lead to port 80 of the
-          load balancers. For wildcards, use <code>mesos https enable</code>.
+          You accept the terms of service of this server. Each host name must
+          lead to port 80 of the load balancers. For wildcards, use{" "}
+          <code>mesos https enable</code>.
         </p>
-        <Input name="server" label="ACME server" initial={LETS_ENCRYPT} code required />
-        <Input name="email" label="Contact" placeholder="ops@example.com" required />
         <Input
-          name="ca"
+          name="server"
+          label="ACME server"
+          initial={LETS_ENCRYPT}
+          code
+          required
+        />
+        <Input
+          name="email"
+          label="Contact"
+          placeholder="ops@example.com"
+          required
+        />
+        <Input
+          name="serverCa"
           label="Authority of a private server"
           hint="In PEM. A public server needs none."
           lines={2}
@@ -38,7 +51,7 @@ function askToTurnOn(): void {
       send("PUT", SETTINGS, {
         server: input("server").trim(),
         email: input("email").trim(),
-        serverCa: input("ca").trim() || undefined,
+        serverCa: input("serverCa").trim() || undefined,
       }),
   });
 }
@@ -48,8 +61,8 @@ function askToTurnOff(): void {
     title: "Turn off automatic HTTPS?",
     body: (
       <p>
-        The certificates are served until they expire, and none is renewed. The settings are
-        forgotten, also those of wildcards.
+        The certificates are served until they expire, and none is renewed. The
+        settings are forgotten, also those of wildcards.
       </p>
     ),
     verb: "Turn off",
@@ -68,9 +81,17 @@ function CertificateStatus({ validUntil, problem }: Certificate) {
 
 const COLUMNS: Column<Certificate>[] = [
   text("Name", (row) => row.name),
-  { key: "validUntil", title: "State", width: 8, cell: (row) => <CertificateStatus {...row} /> },
+  {
+    key: "validUntil",
+    title: "State",
+    width: 8,
+    cell: (row) => <CertificateStatus {...row} />,
+  },
   text("Services", (row) => row.apps.join(", "), true),
-  { ...text("Problem", (row: Certificate) => row.problem ?? "", true), prose: true },
+  {
+    ...text("Problem", (row: Certificate) => row.problem ?? "", true),
+    prose: true,
+  },
   time("Expires", (row) => row.validUntil),
 ];
 
@@ -80,19 +101,21 @@ export function CertificatesPage() {
     gap: 1000,
   });
   const toggle = data?.server ? (
-    <Button kind="danger" onClick={askToTurnOff}>
+    <Button kind="danger" needs={ADMINISTERS} onClick={askToTurnOff}>
       Turn off
     </Button>
   ) : (
-    <Button kind="primary" onClick={askToTurnOn}>
+    <Button kind="primary" needs={ADMINISTERS} onClick={askToTurnOn}>
       Turn on
     </Button>
   );
-  const administers = useAdministers();
   return (
-    <Page title="Certificates" actions={data && administers && toggle}>
+    <Page title="Certificates" actions={data && toggle}>
       {data && (
-        <Notice tone="idle" title={`Automatic HTTPS is ${data.server ? "on" : "off"}`}>
+        <Notice
+          tone="idle"
+          title={`Automatic HTTPS is ${data.server ? "on" : "off"}`}
+        >
           {data.server ? (
             <p>Certificates come from {data.server}.</p>
           ) : (

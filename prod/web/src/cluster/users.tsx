@@ -3,6 +3,7 @@ import { askForOwnPassword } from "../app/login";
 import * as format from "../lib/format";
 import { open } from "../lib/http";
 import { useLive } from "../lib/live";
+import { clusterRight, overAll, useMay } from "../lib/rights";
 import { session } from "../lib/session";
 import { useStore } from "../lib/store";
 import { ask, Button } from "../ui/actions";
@@ -27,11 +28,17 @@ interface Team {
   settings: { groups?: string[] };
 }
 
+const ADMINISTERS = overAll(clusterRight("administer"));
 const CLUSTER_RIGHTS = ["none", "monitor", "read", "administer"];
 const TEAM_RIGHTS = ["none", "read", "deploy", "administer"];
 
 /** Returns the master's account of the change, which also says what it has left in place. */
-async function change(method: string, list: string, name: string, body?: object): Promise<string> {
+async function change(
+  method: string,
+  list: string,
+  name: string,
+  body?: object,
+): Promise<string> {
   const response = await open(`ui/${list}/${encodeURIComponent(name.trim())}`, {
     method,
     headers: { "Content-Type": "application/json" },
@@ -40,7 +47,12 @@ async function change(method: string, list: string, name: string, body?: object)
   return ((await response.json()) as { message: string }).message;
 }
 
-function Right(props: { name: string; label: string; rights: string[]; initial?: string }) {
+function Right(props: {
+  name: string;
+  label: string;
+  rights: string[];
+  initial?: string;
+}) {
   const [value, setValue] = useState(props.initial ?? "none");
   return (
     <Select
@@ -58,14 +70,19 @@ function askToSave(teams: Team[], user?: User): void {
     title: user ? `Edit ${user.name}` : "New user",
     body: (
       <>
-        {!user && <Input name="name" label="Name" autocomplete="off" required />}
+        {!user && (
+          <Input name="name" label="Name" autocomplete="off" required />
+        )}
         <Input
           name="password"
           label="Password"
           type="password"
           autocomplete="new-password"
           required={!user}
-          hint={user && "Leave it empty to keep it. A new one ends the user's sessions."}
+          hint={
+            user &&
+            "Leave it empty to keep it. A new one ends the user's sessions."
+          }
         />
         <Right
           name="right"
@@ -91,11 +108,19 @@ function askToSave(teams: Team[], user?: User): void {
       const edited = teams
         .map(({ name }) => [name, input(`team ${name}`)] as const)
         .filter(([name, right]) => right !== (held.get(name) ?? "none"));
-      return change(user ? "PUT" : "POST", "users", user?.name ?? input("name"), {
-        password: input("password") || undefined,
-        right: input("right") === (user?.right ?? "none") ? undefined : input("right"),
-        teams: edited.length > 0 ? Object.fromEntries(edited) : undefined,
-      });
+      return change(
+        user ? "PUT" : "POST",
+        "users",
+        user?.name ?? input("name"),
+        {
+          password: input("password") || undefined,
+          right:
+            input("right") === (user?.right ?? "none")
+              ? undefined
+              : input("right"),
+          teams: edited.length > 0 ? Object.fromEntries(edited) : undefined,
+        },
+      );
     },
   });
 }
@@ -119,7 +144,12 @@ function askToAddTeam(): void {
       const name = input("name").trim();
       const confirmed = force && name === refused;
       refused = name;
-      return change("POST", "teams", name, confirmed ? { "secrets+": [name] } : {});
+      return change(
+        "POST",
+        "teams",
+        name,
+        confirmed ? { "secrets+": [name] } : {},
+      );
     },
     forcible: (error) =>
       error.hasCode("takes-secrets")
@@ -129,7 +159,8 @@ function askToAddTeam(): void {
 }
 
 const CONSEQUENCES = {
-  users: "The user's sessions and tokens end at once. What the user has deployed keeps running.",
+  users:
+    "The user's sessions and tokens end at once. What the user has deployed keeps running.",
   teams:
     "Its members lose their rights in it, and its registry logins are deleted. Its apps, jobs, volumes and secrets stay.",
 };
@@ -158,7 +189,9 @@ const grants = (rights: Record<string, string>) =>
 
 const USERS: Column<User>[] = [
   text("Name", (user) => user.name),
-  text("Cluster", (user) => (user.right === "none" ? "–" : format.sentence(user.right))),
+  text("Cluster", (user) =>
+    user.right === "none" ? "–" : format.sentence(user.right),
+  ),
   text("Teams", (user) => grants(user.teams), true),
 ];
 
@@ -169,11 +202,11 @@ const TEAMS: Column<Team>[] = [
 ];
 
 export function UsersPage() {
-  const { principal, right } = useStore(session);
+  const { principal } = useStore(session);
   const users = useLive<{ users: User[] }>("ui/users", { gap: 500 });
   const { data, error } = useLive<{ teams: Team[] }>("ui/teams", { gap: 500 });
   const teams = data?.teams ?? [];
-  const administers = !!data && right === "administer";
+  const administers = useMay(ADMINISTERS) && !!data;
   const ofUser = actions(10, (user: User) => (
     <>
       <Button kind="small" onClick={() => askToSave(teams, user)}>
@@ -182,11 +215,15 @@ export function UsersPage() {
       {user.name !== principal && <Remove list="users" name={user.name} />}
     </>
   ));
-  const ofTeam = actions(7, (team: Team) => <Remove list="teams" name={team.name} />);
+  const ofTeam = actions(7, (team: Team) => (
+    <Remove list="teams" name={team.name} />
+  ));
   const buttons = (
     <>
       {principal && (
-        <Button onClick={() => askForOwnPassword(principal)}>Change my password</Button>
+        <Button onClick={() => askForOwnPassword(principal)}>
+          Change my password
+        </Button>
       )}
       {administers && <Button onClick={askToAddTeam}>New team</Button>}
       {administers && (
@@ -196,7 +233,9 @@ export function UsersPage() {
       )}
     </>
   );
-  const people = users.data?.users.filter((user) => !user.service && !user.removed);
+  const people = users.data?.users.filter(
+    (user) => !user.service && !user.removed,
+  );
   return (
     <Page title="Users" actions={buttons}>
       <LocalTable
@@ -216,7 +255,9 @@ export function UsersPage() {
         maxRows={8}
         loaded={{ data: data?.teams, error }}
         empty={
-          <Empty title="No teams yet">A team's members see and deploy only its own projects.</Empty>
+          <Empty title="No teams yet">
+            A team's members see and deploy only its own projects.
+          </Empty>
         }
       />
     </Page>

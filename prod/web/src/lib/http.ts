@@ -34,13 +34,20 @@ export class HttpError extends Error {
 
 export function toError(thrown: unknown): HttpError {
   if (thrown instanceof HttpError) return thrown;
-  return new HttpError(thrown instanceof Error ? thrown.message : String(thrown), 0);
+  return new HttpError(
+    thrown instanceof Error ? thrown.message : String(thrown),
+    0,
+  );
 }
 
 const TIMEOUT_MS = 30_000;
 
 /** The latest request that was refused for want of a valid login. */
-export const challenge = new Store({ target: "", program: HOME, changes: false });
+export const challenge = new Store({
+  target: "",
+  program: HOME,
+  changes: false,
+});
 
 export function withQuery(path: string, params: Params = {}): string {
   const query = new URLSearchParams();
@@ -57,9 +64,13 @@ async function errorOf(response: Response): Promise<HttpError> {
   const body = isJson ? (JSON.parse(text) as { message?: string }) : undefined;
   const fallback =
     response.status === 403
-      ? "You are not allowed to do this. Ask an administrator to change the ACLs."
-      : `The server answered ${response.status} ${response.statusText}.`;
-  const message = (body ? body.message : text.trim()) || fallback;
+      ? "You are not allowed to do this. An administrator can give you the right."
+      : response.status < 500
+        ? "The server does not take this request. If it was upgraded, reload the page."
+        : "The server, or a proxy before it, has failed.";
+  // A bare status line, or a proxy's page, says no more than the status.
+  const isBare = /^(\d{3} [A-Z][\w ]*\.?$|<)/.test(text.trim());
+  const message = (body ? body.message : !isBare && text.trim()) || fallback;
   const codes = response.headers.get("Quorate-Codes")?.split(/, */);
   return new HttpError(message, response.status, body, codes);
 }
@@ -87,12 +98,22 @@ export async function open(
       },
     });
   } catch {
-    const unknown = init.method ? " The change may or may not have been made." : "";
+    const unknown = init.method
+      ? " The change may or may not have been made."
+      : "";
     throw new HttpError(`${location.host} does not answer.${unknown}`, 0);
   }
   if (response.status === 401) {
-    challenge.set({ target, program: programOf(target), changes: !!init.method });
-    if (!login) throw new HttpError("This needs a login. Sign in, if the cluster has logins.", 401);
+    challenge.set({
+      target,
+      program: programOf(target),
+      changes: !!init.method,
+    });
+    if (!login)
+      throw new HttpError(
+        "This needs a login. Sign in, if the cluster has logins.",
+        401,
+      );
   }
   if (!response.ok) throw await errorOf(response);
   return response;
@@ -106,7 +127,11 @@ export async function get<T>(target: string): Promise<T> {
 }
 
 /** Has no time limit, because giving up would leave the outcome unknown. */
-export async function send(method: string, target: string, body?: unknown): Promise<void> {
+export async function send(
+  method: string,
+  target: string,
+  body?: unknown,
+): Promise<void> {
   await open(target, {
     method,
     headers: { "Content-Type": "application/json" },
@@ -121,5 +146,7 @@ export function webUrl(url: string | undefined): string | undefined {
 
 /** What precedes the "#" in a link to a master's page, given the leader's address. */
 export function masterPage(leaderUrl: string | undefined): string | undefined {
-  return HOME === "master" ? location.pathname + location.search : webUrl(leaderUrl);
+  return HOME === "master"
+    ? location.pathname + location.search
+    : webUrl(leaderUrl);
 }

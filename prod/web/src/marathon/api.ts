@@ -4,7 +4,6 @@ import { HttpError, masterPage } from "../lib/http";
 import { useLive } from "../lib/live";
 import { HOME } from "../lib/programs";
 import { href } from "../lib/route";
-import { Problem } from "../ui/editor";
 import { AppSummary } from "./answers";
 
 export type Kind = NonNullable<AppSummary["kind"]>;
@@ -31,11 +30,13 @@ export interface Deployment {
 /** The fields of a definition are passed through unless the UI shows them. */
 export type Definition = Record<string, unknown>;
 
-const encodeId = (id: string) => id.split("/").map(encodeURIComponent).join("/");
+const encodeId = (id: string) =>
+  id.split("/").map(encodeURIComponent).join("/");
 
 export const urls = {
   summaries: (id: string) => `v2/quorate/apps${id === "/" ? "" : encodeId(id)}`,
-  project: (id: string) => `v2/quorate/projects${id === "/" ? "" : encodeId(id)}`,
+  project: (id: string) =>
+    `v2/quorate/projects${id === "/" ? "" : encodeId(id)}`,
   source: (id: string) => `v2/quorate/sources${id === "/" ? "" : encodeId(id)}`,
   group: (id: string) => `v2/groups${encodeId(id)}`,
   spec: (kind: Kind, id: string) => `v2/${kind}s${encodeId(id)}`,
@@ -52,7 +53,8 @@ export const links = {
   app: (id: string, tab?: string) => href(["apps", id], { tab }),
   logs: (id: string, task: string) => href(["apps", id], { tab: "logs", task }),
   project: (id: string) => href(["projects", ...id.split("/").filter(Boolean)]),
-  volume: (name: string) => href(["volumes", ...name.split("/").filter(Boolean)]),
+  volume: (name: string) =>
+    href(["volumes", ...name.split("/").filter(Boolean)]),
   edit: (id: string) => href(["apps", id, "edit"]),
   group: (id: string) => href(["apps"], { group: id === "/" ? "" : id }),
 };
@@ -69,7 +71,10 @@ export function crumbsOf(id: string): { label: string; href: string }[] {
 export const parentOf = (id: string) => id.slice(0, id.lastIndexOf("/"));
 
 /** What leads to the page of an app: its project, or on Marathon's own port its groups. */
-export function crumbsOfApp(id: string, ofService: boolean): { label: string; href: string }[] {
+export function crumbsOfApp(
+  id: string,
+  ofService: boolean,
+): { label: string; href: string }[] {
   const project = parentOf(id);
   if (!project || (HOME !== "master" && !ofService)) return crumbsOf(id);
   return [
@@ -79,24 +84,30 @@ export function crumbsOfApp(id: string, ofService: boolean): { label: string; hr
 }
 
 /** Whether the definition is that of a service of a Compose file. */
-export function isService(definition: { labels?: unknown } | undefined): boolean {
-  return !!(definition?.labels as Definition | undefined)?.QUORATE_COMPOSE_SERVICE;
+export function isService(
+  definition: { labels?: unknown } | undefined,
+): boolean {
+  return !!(definition?.labels as Definition | undefined)
+    ?.QUORATE_COMPOSE_SERVICE;
 }
 
 export function useInfo(): { info?: Info; masterUrl?: string } {
   const info = useLive<Info>("v2/info", { gap: 3000 }).data;
-  return { info, masterUrl: masterPage(info?.marathon_config.mesos_leader_ui_url) };
+  return {
+    info,
+    masterUrl: masterPage(info?.marathon_config.mesos_leader_ui_url),
+  };
 }
 
 /** Without the members that Marathon adds to a definition. */
 export function withoutVersion(definition: Definition): Definition {
-  const own = Object.entries(definition).filter(([key]) => !/^version(Info)?$/.test(key));
+  const own = Object.entries(definition).filter(
+    ([key]) => !/^version(Info)?$/.test(key),
+  );
   return Object.fromEntries(own);
 }
 
 interface Refusal {
-  message?: string;
-  details?: string | { path: string; errors: string[] }[];
   deployments?: unknown;
   /** Set by `reviewAndDeploy`. */
   warnings?: string;
@@ -104,26 +115,12 @@ interface Refusal {
 
 const refusalOf = (error: HttpError) => (error.body ?? {}) as Refusal;
 
-export function problemsOf(error: HttpError): Problem[] {
-  const { message = "", details } = refusalOf(error);
-  if (error.status === 409 && error.hasCode("id-taken")) {
-    return [{ field: "id", path: "id", message }];
-  }
-  if (!Array.isArray(details)) return [];
-  // Except with 422, the message is itself the first problem.
-  const first = error.status === 422 || isLocked(error) ? [] : [{ path: "/", errors: [message] }];
-  return [...first, ...details].map(({ path, errors }) => ({
-    field: /\w+/.exec(path)?.[0] ?? "",
-    path: path.replace(/^\/(?=.)/, ""),
-    message: errors.join("; "),
-  }));
-}
-
 export function isLocked(error: HttpError): boolean {
   return refusalOf(error).deployments !== undefined;
 }
 
 export function forcible(error: HttpError): string | undefined {
-  if (isLocked(error)) return "A deployment is still in progress. Continuing cancels it.";
+  if (isLocked(error))
+    return "A deployment is still in progress. Continuing cancels it.";
   return refusalOf(error).warnings;
 }

@@ -12,7 +12,6 @@ import {
   forcible,
   isService,
   links,
-  problemsOf,
   urls,
   withoutVersion,
 } from "./api";
@@ -21,7 +20,7 @@ import { definitionOf, reviewAndDeploy } from "./changes";
 import { replace } from "./dialogs";
 import { App, AppForm, fitsForm, FORM_FIELDS } from "./form";
 
-const SHARED = { formFields: FORM_FIELDS, fitsForm, problemsOf, forcible };
+const SHARED = { formFields: FORM_FIELDS, fitsForm, forcible };
 
 const absolute = (id = "") => `/${id.split("/").filter(Boolean).join("/")}`;
 
@@ -29,13 +28,18 @@ const absolute = (id = "") => `/${id.split("/").filter(Boolean).join("/")}`;
 function checkSameId(definition: App, id: string): void {
   if (definition.id === undefined || absolute(definition.id) === id) return;
   const errors = [`must stay ${id}; use New App to make a copy`];
-  throw new HttpError("The ID cannot change", 422, { details: [{ path: "/id", errors }] });
+  throw new HttpError("The ID cannot change", 422, {
+    details: [{ path: "/id", errors }],
+  });
 }
 
 async function create(app: App, anyway: boolean): Promise<void> {
   const id = absolute(typeof app.id === "string" ? app.id : "");
   const url = "containers" in app ? "v2/pods" : "v2/apps";
-  await reviewAndDeploy({ id, method: "POST", url, body: app, editor: ["new"] }, anyway);
+  await reviewAndDeploy(
+    { id, method: "POST", url, body: app, editor: ["new"] },
+    anyway,
+  );
   toast(`Creating ${id}`);
   navigate(links.app(id));
 }
@@ -49,8 +53,19 @@ export function NewAppPage() {
       <Editor<App>
         {...SHARED}
         key={from}
-        initial={failed ?? { id: group && `${group}/`, cpus: 0.1, mem: 128, instances: 1 }}
-        form={failed && !fitsForm(failed) ? undefined : (draft) => <AppForm draft={draft} isNew />}
+        initial={
+          failed ?? {
+            id: group && `${group}/`,
+            cpus: 0.1,
+            mem: 128,
+            instances: 1,
+          }
+        }
+        form={
+          failed && !fitsForm(failed)
+            ? undefined
+            : (draft) => <AppForm draft={draft} isNew />
+        }
         verb="Create"
         cancel={links.group(group)}
         save={create}
@@ -66,9 +81,12 @@ export function EditPage({ id }: { id: string }) {
   const [opened, setOpened] = useState(summary.data);
   if (!opened && summary.data) setOpened(summary.data);
   const { kind, version } = opened ?? {};
-  const stored = useLive<Definition>(kind && version && urls.version(kind, id, version), {
-    gap: Infinity,
-  });
+  const stored = useLive<Definition>(
+    kind && version && urls.version(kind, id, version),
+    {
+      gap: Infinity,
+    },
+  );
   const crumbs = [
     ...crumbsOfApp(id, isService(stored.data)),
     { label: id.slice(id.lastIndexOf("/") + 1), href: links.app(id) },
@@ -76,12 +94,20 @@ export function EditPage({ id }: { id: string }) {
   return (
     <Page title="Edit" crumbs={crumbs}>
       {summary.data && summary.data.version !== version && (
-        <Notice tone="warn" title="The definition has changed since you opened this page">
-          <p>Deploying replaces that change. Reload the page to start from it.</p>
+        <Notice
+          tone="warn"
+          title="The definition has changed since you opened this page"
+        >
+          <p>
+            Deploying replaces that change. Reload the page to start from it.
+          </p>
         </Notice>
       )}
       {isService(stored.data) && (
-        <Notice tone="idle" title="The next deployment of the Compose file replaces this edit">
+        <Notice
+          tone="idle"
+          title="The next deployment of the Compose file replaces this edit"
+        >
           <p>To keep a change, also make it in the file.</p>
         </Notice>
       )}
@@ -90,7 +116,9 @@ export function EditPage({ id }: { id: string }) {
           {...SHARED}
           key={from}
           initial={definitionOf(from) ?? withoutVersion(stored.data)}
-          form={kind === "app" ? (draft) => <AppForm draft={draft} /> : undefined}
+          form={
+            kind === "app" ? (draft) => <AppForm draft={draft} /> : undefined
+          }
           verb="Deploy"
           cancel={links.app(id)}
           save={async (definition, anyway) => {

@@ -1,20 +1,13 @@
 /** Edits one JSON definition, as a form or as text, and shows errors at their fields. */
 
 import { ComponentChildren } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
-import { refresh } from "../lib/events";
+import { useRef, useState } from "preact/hooks";
 import { HttpError, toError } from "../lib/http";
+import { inPageTerms, Problem, problemsOf } from "../lib/refusal";
 import { useUnsaved } from "../lib/route";
 import { Input, InputProps } from "./fields";
-import { Card, Notice, Tabs } from "./parts";
-
-/** A complaint of the server about one top-level field, or a part of it. */
-export interface Problem {
-  field: string;
-  /** The whole path, as the server wrote it. */
-  path: string;
-  message: string;
-}
+import { Card, Tabs } from "./parts";
+import { Footer, useRequest } from "./request";
 
 /** The form changes only the fields that it shows, so the others are kept. */
 export interface Draft<T> {
@@ -25,21 +18,30 @@ export interface Draft<T> {
   error: (field: keyof T & string, part?: RegExp) => string | undefined;
 }
 
-type KeyOf<T, Value> = { [K in keyof T]-?: Value extends T[K] ? K : never }[keyof T] & string;
+type KeyOf<T, Value> = {
+  [K in keyof T]-?: Value extends T[K] ? K : never;
+}[keyof T] &
+  string;
 
 /** An input for a text or number at the top level of the definition. */
 export function DraftInput<T>(
-  props: InputProps & { draft: Draft<T>; field: KeyOf<T, string> | KeyOf<T, number> },
+  props: InputProps & {
+    draft: Draft<T>;
+    field: KeyOf<T, string> | KeyOf<T, number>;
+  },
 ) {
   const { draft, field } = props;
-  const parse = (text: string) => (props.type === "number" ? Number(text) : text);
+  const parse = (text: string) =>
+    props.type === "number" ? Number(text) : text;
   return (
     <Input
       {...props}
       initial={draft.value[field] as string | number | undefined}
       error={draft.error(field)}
       onChange={(text) =>
-        draft.change({ [field]: text === "" ? undefined : parse(text) } as Partial<T>)
+        draft.change({
+          [field]: text === "" ? undefined : parse(text),
+        } as Partial<T>)
       }
     />
   );
@@ -56,7 +58,11 @@ function parseObject(text: string): object {
   throw new Error("The definition must be a JSON object.");
 }
 
-function JsonText(props: { text: string; problems: Problem[]; onChange: (text: string) => void }) {
+function JsonText(props: {
+  text: string;
+  problems: Problem[];
+  onChange: (text: string) => void;
+}) {
   const area = useRef<HTMLTextAreaElement>(null);
   const show = (field: string) => {
     const at = props.text.indexOf(`"${field}"`);
@@ -80,7 +86,7 @@ function JsonText(props: { text: string; problems: Problem[]; onChange: (text: s
           <button type="button" class="link mono" onClick={() => show(field)}>
             {path}
           </button>{" "}
-          {message}
+          {inPageTerms(message)}
         </small>
       ))}
     </div>
@@ -98,36 +104,35 @@ export function Editor<T extends object>(props: {
   verb: string;
   cancel: string;
   save: (value: T, force: boolean) => Promise<void>;
-  problemsOf: (error: HttpError) => Problem[];
   /** As in Action. */
   forcible?: (error: HttpError) => string | undefined;
 }) {
   const [value, setValue] = useState(props.initial);
   // Defined while the JSON is being edited.
-  const [text, setText] = useState(props.form ? undefined : JSON.stringify(value, null, 2));
-  const [error, setError] = useState<HttpError>();
-  const [busy, setBusy] = useState(false);
-  const element = useRef<HTMLFormElement>(null);
-  useEffect(
-    () => element.current?.querySelector<HTMLElement>("[aria-invalid=true]")?.focus(),
-    [error],
+  const [text, setText] = useState(
+    props.form ? undefined : JSON.stringify(value, null, 2),
   );
+  const request = useRequest();
+  const { form: element, error, setError } = request;
   const [opened] = useState(() => JSON.stringify(value, null, 2));
   useUnsaved((text ?? JSON.stringify(value, null, 2)) !== opened);
 
   const current = () => {
     // The definition cannot hold all that such a field shows.
-    const flaw = element.current?.querySelector<HTMLElement>("[data-flaw]")?.dataset.flaw;
+    const flaw =
+      element.current?.querySelector<HTMLElement>("[data-flaw]")?.dataset.flaw;
     if (flaw) throw new Error(flaw);
     return text === undefined ? value : (parseObject(text) as T);
   };
-  const problems = error ? props.problemsOf(error) : [];
+  const problems = error ? problemsOf(error) : [];
   const obstacle = error && props.forcible?.(error);
   const switchTo = (mode: string) => {
     try {
       const next = current();
       if (mode === "form" && !props.fitsForm(next)) {
-        throw new Error("The form cannot show this definition. Continue in JSON.");
+        throw new Error(
+          "The form cannot show this definition. Continue in JSON.",
+        );
       }
       setValue(next);
       setText(mode === "json" ? JSON.stringify(next, null, 2) : undefined);
@@ -136,26 +141,21 @@ export function Editor<T extends object>(props: {
       setError(toError(thrown));
     }
   };
-  const submit = async () => {
-    setBusy(true);
-    try {
-      await props.save(current(), obstacle !== undefined);
-    } catch (thrown) {
-      setError(toError(thrown));
-    }
-    setBusy(false);
-    refresh();
-  };
   const draft: Draft<T> = {
     value,
     change: (fields) => setValue((last) => ({ ...last, ...fields })),
     error: (field, part) =>
       problems
-        .filter((problem) => problem.field === field && (!part || part.test(problem.path)))
-        .map(({ path, message }) => (path === field ? message : `${path}: ${message}`))
+        .filter(
+          (problem) =>
+            problem.field === field && (!part || part.test(problem.path)),
+        )
+        .map(({ path, message }) =>
+          path === field ? message : `${path}: ${message}`,
+        )
+        .map((message) => inPageTerms(message))
         .join("; ") || undefined,
   };
-  const unplaced = problems.filter(({ field }) => !text && !props.formFields.includes(field));
   const modes = [
     { value: "form", label: "Form" },
     { value: "json", label: "JSON" },
@@ -163,14 +163,20 @@ export function Editor<T extends object>(props: {
   const mode = text === undefined ? "form" : "json";
   return (
     <Card
-      tools={props.form && <Tabs label="Editor" tabs={modes} value={mode} onChange={switchTo} />}
+      tools={
+        props.form && (
+          <Tabs label="Editor" tabs={modes} value={mode} onChange={switchTo} />
+        )
+      }
     >
       <form
         ref={element}
         class="form"
         onSubmit={(event) => {
           event.preventDefault();
-          void submit();
+          void request.send(async () =>
+            props.save(current(), obstacle !== undefined),
+          );
         }}
       >
         {text === undefined ? (
@@ -178,33 +184,26 @@ export function Editor<T extends object>(props: {
         ) : (
           <JsonText text={text} problems={problems} onChange={setText} />
         )}
-        {error && (
-          <Notice
-            tone={obstacle ? "warn" : "bad"}
-            title={obstacle ?? (problems.length ? "The definition is not valid" : error.message)}
-          >
-            {unplaced.map(({ path, message }) => (
-              <p>
-                <code>{path}</code> {message}
-              </p>
-            ))}
-          </Notice>
-        )}
-        <footer>
-          <a class="button" href={props.cancel}>
-            Cancel
-          </a>
-          <button class="button primary" disabled={busy}>
-            {obstacle ? `${props.verb} anyway` : props.verb}
-          </button>
-        </footer>
+        <Footer
+          request={request}
+          verb={props.verb}
+          obstacle={obstacle}
+          isPlaced={({ field }) =>
+            text !== undefined || props.formFields.includes(field)
+          }
+          onCancel={() => (location.hash = props.cancel)}
+        />
       </form>
     </Card>
   );
 }
 
 /** A part of a form that starts closed, unless it has content or an error. */
-export function Group(props: { title: string; open: boolean; children: ComponentChildren }) {
+export function Group(props: {
+  title: string;
+  open: boolean;
+  children: ComponentChildren;
+}) {
   const everOpen = useRef(false);
   everOpen.current ||= props.open;
   return (

@@ -1,10 +1,14 @@
 /** Labelled inputs. They keep what was typed, and report each change. */
 
 import { ComponentChildren, JSX } from "preact";
-import { useId, useRef, useState } from "preact/hooks";
+import { useContext, useId, useRef, useState } from "preact/hooks";
+import { FieldErrors } from "./request";
 
 interface Labelled {
   label: string;
+  name?: string;
+  /** The key of the request that takes the value, if that is not `name`. */
+  field?: string;
   hint?: string;
   error?: string;
   /** Takes a whole line of the form. */
@@ -13,18 +17,28 @@ interface Labelled {
 
 interface ControlProps {
   id: string;
+  "data-field"?: string;
   "aria-invalid": boolean;
   "aria-describedby": string;
 }
 
-function Field(props: Labelled & { children: (control: ControlProps) => ComponentChildren }) {
+function Field(
+  props: Labelled & { children: (control: ControlProps) => ComponentChildren },
+) {
   const id = useId();
+  const refused = useContext(FieldErrors)[props.name ?? ""];
+  const error = props.error ?? refused;
   return (
     <div class={`field ${props.wide ? "wide" : ""}`}>
       <label for={id}>{props.label}</label>
-      {props.children({ id, "aria-invalid": !!props.error, "aria-describedby": `${id}-note` })}
-      <small id={`${id}-note`} class={props.error ? "error" : ""}>
-        {props.error ?? props.hint}
+      {props.children({
+        id,
+        "data-field": props.field,
+        "aria-invalid": !!error,
+        "aria-describedby": `${id}-note`,
+      })}
+      <small id={`${id}-note`} class={error ? "error" : ""}>
+        {error ?? props.hint}
       </small>
     </div>
   );
@@ -44,7 +58,9 @@ export function Text({ value, lines, onChange, ...attributes }: TextProps) {
     spellcheck: false,
     value: value.replaceAll("\r\n", "\n"),
     onInput: (event: { currentTarget: { value: string } }) =>
-      onChange(event.currentTarget.value.replaceAll("\n", lineBreak.current ?? "\n")),
+      onChange(
+        event.currentTarget.value.replaceAll("\n", lineBreak.current ?? "\n"),
+      ),
   };
   return lines || lineBreak.current ? (
     <textarea {...(attributes as object)} {...shared} rows={lines ?? 3} />
@@ -54,7 +70,6 @@ export function Text({ value, lines, onChange, ...attributes }: TextProps) {
 }
 
 export interface InputProps extends Labelled {
-  name?: string;
   initial?: string | number;
   placeholder?: string;
   type?: "number" | "datetime-local" | "password";
@@ -70,17 +85,33 @@ export interface InputProps extends Labelled {
 
 export function Input(props: InputProps) {
   const [text, setText] = useState(String(props.initial ?? ""));
-  const { name, autocomplete, placeholder, required, readOnly, type, lines } = props;
+  const { name, autocomplete, placeholder, required, readOnly, type, lines } =
+    props;
   const onChange = (next: string) => {
     setText(next);
     props.onChange?.(next);
   };
-  const shared = { name, autocomplete, placeholder, required, readOnly, type, lines, onChange };
+  const shared = {
+    name,
+    autocomplete,
+    placeholder,
+    required,
+    readOnly,
+    type,
+    lines,
+    onChange,
+  };
   const limits = type === "number" && { min: 0, step: props.step ?? "any" };
   return (
     <Field {...props}>
       {(control) => (
-        <Text {...control} {...shared} {...limits} class={props.code ? "mono" : ""} value={text} />
+        <Text
+          {...control}
+          {...shared}
+          {...limits}
+          class={props.code ? "mono" : ""}
+          value={text}
+        />
       )}
     </Field>
   );
@@ -88,7 +119,6 @@ export function Input(props: InputProps) {
 
 export function Select(
   props: Labelled & {
-    name?: string;
     value: string;
     options: [string, string][];
     onChange: (v: string) => void;

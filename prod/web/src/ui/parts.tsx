@@ -1,9 +1,11 @@
 /** Small building blocks that all pages share. */
 
-import { ComponentChildren } from "preact";
+import { ComponentChildren, createContext } from "preact";
+import { useContext, useMemo } from "preact/hooks";
 import * as format from "../lib/format";
 import { HttpError } from "../lib/http";
 import { Loaded } from "../lib/live";
+import { Need, useExtent } from "../lib/rights";
 import { Store, useStore } from "../lib/store";
 import { useTitle } from "../lib/title";
 import { Icon, IconName } from "./icons";
@@ -27,8 +29,73 @@ export function toneOf(state: string): Tone {
   return tones.find((tone) => TONES[tone].split(" ").includes(word)) ?? "idle";
 }
 
-export function Status({ state, tone }: { state: string; tone?: Tone }) {
-  return <span class={`status ${tone ?? toneOf(state)}`}>{format.sentence(state)}</span>;
+/**
+ * What a view can tell. With `doubt`, its data is missing or out of date. With `partial`, the
+ * server leaves out what the user may not see. Status, Notice, Empty and Button follow it.
+ */
+export const Sight = createContext<{ doubt?: HttpError; partial?: boolean }>(
+  {},
+);
+
+export function Seen(
+  props: Children & { doubt?: HttpError; partial?: boolean },
+) {
+  const outer = useContext(Sight);
+  const [doubt, partial] = [
+    outer.doubt ?? props.doubt,
+    props.partial ?? outer.partial,
+  ];
+  const sight = useMemo(() => ({ doubt, partial }), [doubt, partial]);
+  return <Sight.Provider value={sight}>{props.children}</Sight.Provider>;
+}
+
+/** A server filters these lists by the right that they need. */
+export function Filtered({ by, children }: Children & { by?: Need }) {
+  const extent = useExtent(by);
+  const { doubt } = useContext(Sight);
+  if (!extent) return <Pending error={doubt} />;
+  if (extent !== "none")
+    return <Seen partial={extent === "some"}>{children}</Seen>;
+  return (
+    <Card>
+      <Blank title={NOT_ALLOWED}>
+        An administrator can give you the right.
+      </Blank>
+    </Card>
+  );
+}
+
+const NOT_ALLOWED = "You are not allowed to see this";
+
+export function Status({
+  state,
+  tone = toneOf(state),
+}: {
+  state: string;
+  tone?: Tone;
+}) {
+  const text = format.sentence(state);
+  const mayHaveEnded =
+    (tone === "good" || tone === "busy") && !/^Succe/.test(text);
+  return useContext(Sight).doubt && mayHaveEnded ? (
+    <span class="status idle" title={`Last known: ${text}`}>
+      Unknown
+    </span>
+  ) : (
+    <span class={`status ${tone}`}>{text}</span>
+  );
+}
+
+const TOAST_MS = 5000;
+export const toasts = new Store<{ id: number; tone: Tone; text: string }[]>([]);
+let lastToast = 0;
+
+export function toast(text: string, tone: Tone = "good"): void {
+  const id = ++lastToast;
+  toasts.set([...toasts.value, { id, tone, text }]);
+  const remove = () =>
+    toasts.set(toasts.value.filter((other) => other.id !== id));
+  setTimeout(remove, tone === "good" ? TOAST_MS : 3 * TOAST_MS);
 }
 
 const clock = new Store(0);
@@ -46,8 +113,15 @@ export function Time({ at }: { at: format.Moment }) {
   if (time === undefined) return <span class="muted">–</span>;
   const distance = format.duration(Math.abs(now - time));
   return (
-    <time dateTime={new Date(time * 1000).toISOString()} title={format.date(time)}>
-      {Math.abs(now - time) < 1 ? "now" : time < now ? `${distance} ago` : `in ${distance}`}
+    <time
+      dateTime={new Date(time * 1000).toISOString()}
+      title={format.date(time)}
+    >
+      {Math.abs(now - time) < 1
+        ? "now"
+        : time < now
+          ? `${distance} ago`
+          : `in ${distance}`}
     </time>
   );
 }
@@ -85,7 +159,9 @@ export function Page(
   );
 }
 
-export function Card(props: Children & { title?: string; tools?: ComponentChildren }) {
+export function Card(
+  props: Children & { title?: string; tools?: ComponentChildren },
+) {
   return (
     <section class="card" aria-label={props.title}>
       {(props.title ?? props.tools) && (
@@ -117,13 +193,27 @@ export function Facts({ items }: { items: [string, ComponentChildren][] }) {
 
 /** Returns undefined for an empty list, so that Facts leaves the entry out. */
 export function tags(texts: string[]): ComponentChildren {
-  return texts.length === 0 ? undefined : texts.map((text) => <span class="tag">{text}</span>);
+  return texts.length === 0
+    ? undefined
+    : texts.map((text) => <span class="tag">{text}</span>);
 }
 
-export function Notice(props: Children & { tone: Tone; title: string; icon?: IconName }) {
-  const icon = { good: "check", warn: "alert", bad: "alert", busy: "info", idle: "info" } as const;
+export function Notice(
+  props: Children & { tone: Tone; title: string; icon?: IconName },
+) {
+  const icon = {
+    good: "check",
+    warn: "alert",
+    bad: "alert",
+    busy: "info",
+    idle: "info",
+  } as const;
+  if (useContext(Sight).doubt && props.tone === "good") return null;
   return (
-    <div class={`notice ${props.tone}`} role={props.tone === "bad" ? "alert" : undefined}>
+    <div
+      class={`notice ${props.tone}`}
+      role={props.tone === "bad" ? "alert" : undefined}
+    >
       <Icon name={props.icon ?? icon[props.tone]} />
       <div>
         <strong>{props.title}</strong>
@@ -133,12 +223,25 @@ export function Notice(props: Children & { tone: Tone; title: string; icon?: Ico
   );
 }
 
-export function Empty(props: Children & { title: string }) {
+/** A message in place of content. To say that there is nothing, use Empty. */
+export function Blank(props: Children & { title: string; kind?: string }) {
   return (
-    <div class="empty">
+    <div class={`empty ${props.kind ?? ""}`}>
       <strong>{props.title}</strong>
       <p>{props.children}</p>
     </div>
+  );
+}
+
+/** Says that there is nothing, but only if the view can know that. */
+export function Empty(props: Children & { title: string }) {
+  const { doubt, partial } = useContext(Sight);
+  if (doubt) return <Pending error={doubt} />;
+  if (!partial) return <Blank {...props} kind="none" />;
+  return (
+    <Blank title="Your teams have nothing here">
+      You are not allowed to see the rest.
+    </Blank>
   );
 }
 
@@ -151,25 +254,46 @@ export function Pending({ error }: { error?: HttpError }) {
       </div>
     );
   }
+  const refused = error.status === 403 ? NOT_ALLOWED : "This cannot be shown";
   return (
-    <Empty title={error.transient ? "Waiting for the server" : "This cannot be shown"}>
-      {error.message} {error.transient && "This page keeps trying."}
-    </Empty>
+    <Blank title={error.transient ? "Waiting for the server" : refused}>
+      {format.stopped(error.message)}{" "}
+      {error.transient && "This page keeps trying."}
+    </Blank>
   );
 }
 
-export function When<T>(props: { loaded: Loaded<T>; children: (data: T) => ComponentChildren }) {
+/** Marks data whose latest reading has failed. */
+export function Dated({ error, children }: Children & { error?: HttpError }) {
+  const { doubt } = useContext(Sight);
+  return (
+    <>
+      {error && !doubt && (
+        <Notice tone="warn" title="This may be out of date">
+          <p>{error.message}</p>
+        </Notice>
+      )}
+      <Seen doubt={error}>{children}</Seen>
+    </>
+  );
+}
+
+export function When<T>(props: {
+  loaded: Loaded<T>;
+  children: (data: T) => ComponentChildren;
+}) {
   const { data, error } = props.loaded;
-  return data === undefined ? <Pending error={error} /> : <>{props.children(data)}</>;
+  if (data === undefined) return <Pending error={error} />;
+  return <Dated error={error}>{props.children(data)}</Dated>;
 }
 
 export function NotFound() {
   return (
     <Page title="Page not found">
       <Card>
-        <Empty title="There is no page at this address">
+        <Blank title="There is no page at this address">
           Go to the <a href="#/">start page</a>.
-        </Empty>
+        </Blank>
       </Card>
     </Page>
   );
@@ -181,14 +305,20 @@ export interface Segment {
   kind: string;
 }
 
-export function Meter(props: { total: number; segments: Segment[]; label: string }) {
+export function Meter(props: {
+  total: number;
+  segments: Segment[];
+  label: string;
+}) {
   return (
     <span class="meter" role="img" aria-label={props.label} title={props.label}>
       {props.segments.map(({ value, kind }) => (
         <span
           key={kind}
           class={kind}
-          style={{ width: `${props.total > 0 ? (100 * value) / props.total : 0}%` }}
+          style={{
+            width: `${props.total > 0 ? (100 * value) / props.total : 0}%`,
+          }}
         />
       ))}
     </span>
@@ -211,7 +341,9 @@ export function Tabs(props: {
           onClick={() => props.onChange(tab.value)}
         >
           {tab.label}
-          {tab.count !== undefined && <span class="count">{format.number(tab.count)}</span>}
+          {tab.count !== undefined && (
+            <span class="count">{format.number(tab.count)}</span>
+          )}
         </button>
       ))}
     </div>
@@ -226,7 +358,11 @@ export function Json({ value }: { value: unknown }) {
   );
 }
 
-export function Search(props: { label: string; value: string; onChange: (text: string) => void }) {
+export function Search(props: {
+  label: string;
+  value: string;
+  onChange: (text: string) => void;
+}) {
   return (
     <label class="search">
       <Icon name="search" />
