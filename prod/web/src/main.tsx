@@ -18,11 +18,7 @@ function Root() {
   const { state, note } = useStore(session);
   if (state === "open") return <App />;
   if (state === "closed") return <LoginPage note={note} />;
-  return (
-    <main class="login">
-      {note && <Blank title="Waiting for the server">{note}</Blank>}
-    </main>
-  );
+  return <main class="login">{note && <Blank title="Waiting for the server">{note}</Blank>}</main>;
 }
 
 void checkSession();

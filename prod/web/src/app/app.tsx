@@ -17,15 +17,7 @@ import { Info } from "../marathon/api";
 import { Outcomes } from "../marathon/changes";
 import { Summary } from "../master/api";
 import { OutageAdvice } from "../master/masters";
-import {
-  Blank,
-  Dated,
-  Filtered,
-  NotFound,
-  Notice,
-  Pending,
-  Seen,
-} from "../ui/parts";
+import { Blank, Dated, Filtered, NotFound, Notice, Pending, Seen } from "../ui/parts";
 import { MenuEntry, Shell } from "../ui/shell";
 import { Account } from "./login";
 import { Section, SECTIONS } from "./sections";
@@ -63,18 +55,13 @@ function usePrograms() {
   const chronos = useLive<ChronosInfo>(`${API}/info`, SHARED);
   const summary = useLive<Summary>("ui/summary", { gap: 60_000 });
   const leader = marathon.data?.marathon_config.mesos_leader_ui_url;
-  const absent = {
-    master: false,
-    marathon: useIsAbsent(marathon),
-    chronos: useIsAbsent(chronos),
-  };
+  const absent = { master: false, marathon: useIsAbsent(marathon), chronos: useIsAbsent(chronos) };
   const start = {
     master: absent.marathon ? "overview" : "projects",
     marathon: "apps",
     chronos: "jobs",
   };
-  const ownName =
-    marathon.data?.name === "marathon" ? undefined : marathon.data?.name;
+  const ownName = marathon.data?.name === "marathon" ? undefined : marathon.data?.name;
   return {
     absent,
     trial: !!marathon.data?.trial || !!chronos.data?.trial,
@@ -92,12 +79,9 @@ function usePrograms() {
 
 function useHostNames(): void {
   const signedIn = useStore(session).principal;
-  const { data, error } = useLive<{ hosts: Host[] }>(
-    signedIn ? "hosts" : undefined,
-    {
-      gap: 15_000,
-    },
-  );
+  const { data, error } = useLive<{ hosts: Host[] }>(signedIn ? "hosts" : undefined, {
+    gap: 15_000,
+  });
   const hosts = data?.hosts;
   const isByHand =
     HOME !== "master" ||
@@ -112,29 +96,19 @@ function useHostNames(): void {
 function Elsewhere({ masterUrl }: { masterUrl?: string }) {
   return (
     <Blank title="The masters serve this page">
-      {masterUrl ? (
-        <a href={masterUrl + location.hash}>Open it there</a>
-      ) : (
-        "No master is known."
-      )}
+      {masterUrl ? <a href={masterUrl + location.hash}>Open it there</a> : "No master is known."}
     </Blank>
   );
 }
 
 /** Tells all views of a page whether its program answers, and how much the user may see. */
-function Content(props: {
-  section: Section;
-  rest: string[];
-  error?: HttpError;
-}) {
+function Content(props: { section: Section; rest: string[]; error?: HttpError }) {
   const { section, rest, error } = props;
   const stream = useStore(connection);
   return (
     <Seen doubt={stream.state === "lost" ? stream.error : undefined}>
       <Dated error={error?.transient ? error : undefined}>
-        <Filtered by={rest.length === 0 ? section.needs : undefined}>
-          {section.page(rest)}
-        </Filtered>
+        <Filtered by={rest.length === 0 ? section.needs : undefined}>{section.page(rest)}</Filtered>
       </Dated>
     </Seen>
   );
@@ -149,8 +123,7 @@ export function App() {
 }
 
 function Frame() {
-  const { absent, trial, start, cluster, masterUrl, errors, detached } =
-    usePrograms();
+  const { absent, trial, start, cluster, masterUrl, errors, detached } = usePrograms();
   const problems = useLive<ProblemReport>("ui/problems", SHARED);
   useHostNames();
   const [first = start, ...rest] = useRoute().path;
@@ -160,25 +133,15 @@ function Frame() {
   useEffect(() => follow(...STREAMS[followed]), [followed]);
   // The pages of a service belong to its project.
   const inProject = first === "apps" && rest.length > 0 && HOME === "master";
-  const entry = inProject
-    ? "projects"
-    : typeof section?.menu === "string"
-      ? section.menu
-      : first;
-  const entries = SECTIONS.flatMap(
-    ({ path, program: owner, menu }): MenuEntry[] => {
-      const base = reaches(owner) ? "" : masterUrl;
-      if (typeof menu === "string" || absent[owner] || base === undefined)
-        return [];
-      const [group, icon, label = format.sentence(path)] = menu;
-      const count =
-        path === "problems" ? problems.data?.problems.length : undefined;
-      const current = path === entry;
-      return [
-        { group, icon, label, count, current, href: base + href([path]) },
-      ];
-    },
-  );
+  const entry = inProject ? "projects" : typeof section?.menu === "string" ? section.menu : first;
+  const entries = SECTIONS.flatMap(({ path, program: owner, menu }): MenuEntry[] => {
+    const base = reaches(owner) ? "" : masterUrl;
+    if (typeof menu === "string" || absent[owner] || base === undefined) return [];
+    const [group, icon, label = format.sentence(path)] = menu;
+    const count = path === "problems" ? problems.data?.problems.length : undefined;
+    const current = path === entry;
+    return [{ group, icon, label, count, current, href: base + href([path]) }];
+  });
   const content = () => {
     if (!section) return <NotFound />;
     if (!reaches(program)) return <Elsewhere masterUrl={masterUrl} />;
@@ -188,21 +151,13 @@ function Frame() {
   };
   return (
     <Problems.Provider value={problems}>
-      <Shell
-        cluster={cluster}
-        entries={entries}
-        account={<Account />}
-        advice={<OutageAdvice />}
-      >
+      <Shell cluster={cluster} entries={entries} account={<Account />} advice={<OutageAdvice />}>
         <TrialNotice marked={trial || !!problems.data?.trial} />
         {detached[program] && (
-          <Notice
-            tone="warn"
-            title={`${format.sentence(program)} is not connected to a master`}
-          >
+          <Notice tone="warn" title={`${format.sentence(program)} is not connected to a master`}>
             <p>
-              Tasks are shown as they were last known, and none starts. If this
-              lasts, check the masters.
+              Tasks are shown as they were last known, and none starts. If this lasts, check the
+              masters.
             </p>
           </Notice>
         )}

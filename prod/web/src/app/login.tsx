@@ -3,13 +3,7 @@
 import { useState } from "preact/hooks";
 import { send, toError } from "../lib/http";
 import { HOME } from "../lib/programs";
-import {
-  checkSession,
-  loginWantedBy,
-  session,
-  signIn,
-  signOut,
-} from "../lib/session";
+import { checkSession, loginWantedBy, session, signIn, signOut } from "../lib/session";
 import { useStore } from "../lib/store";
 import { useTitle } from "../lib/title";
 import { ask } from "../ui/actions";
@@ -56,11 +50,7 @@ export function LoginPage({ note }: { note?: string }) {
           <h1>Sign in to Quorate</h1>
           <p class="muted">{location.host}</p>
         </header>
-        {error ? (
-          <Notice tone="bad" title={error} />
-        ) : (
-          note && <Notice tone="idle" title={note} />
-        )}
+        {error ? <Notice tone="bad" title={error} /> : note && <Notice tone="idle" title={note} />}
         <LoginFields />
         <button class="button primary" disabled={busy}>
           Sign in
@@ -90,10 +80,7 @@ function askToForget(thrown: unknown): void {
     body: (
       <>
         <p>{toError(thrown).message}</p>
-        <p>
-          This browser can forget the session. It then stays valid until it
-          expires.
-        </p>
+        <p>This browser can forget the session. It then stays valid until it expires.</p>
       </>
     ),
     verb: "Forget it",
@@ -134,8 +121,7 @@ export function askForOwnPassword(name: string): void {
     verb: "Change",
     done: "Changed your password",
     run: async (input) => {
-      if (input("new") !== input("again"))
-        throw new Error("The two new passwords differ.");
+      if (input("new") !== input("again")) throw new Error("The two new passwords differ.");
       await send("PUT", `ui/users/${encodeURIComponent(name)}`, {
         current_password: input("current"),
         password: input("new"),
@@ -146,10 +132,7 @@ export function askForOwnPassword(name: string): void {
 }
 
 /** Stands in for a page whose data an anonymous user never gets. */
-export function WithLogin({
-  title,
-  children,
-}: Partial<Children> & { title: string }) {
+export function WithLogin({ title, children }: Partial<Children> & { title: string }) {
   if (useStore(session).principal) return <>{children}</>;
   return (
     <Page title={title}>
@@ -158,8 +141,7 @@ export function WithLogin({
           <button class="link" onClick={askToSignIn}>
             Sign in
           </button>{" "}
-          if the cluster has logins. Otherwise <code>mesos security init</code>{" "}
-          sets them up.
+          if the cluster has logins. Otherwise <code>mesos security init</code> sets them up.
         </Blank>
       </Card>
     </Page>

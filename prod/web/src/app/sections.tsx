@@ -44,9 +44,7 @@ export interface Section {
   /** Takes the other segments. */
   page: (rest: string[]) => ComponentChildren;
   /** A section without an entry of its own names the one that stands for it. */
-  menu:
-    | [group: "Work" | "Cluster" | "Mesos", icon: IconName, label?: string]
-    | string;
+  menu: [group: "Work" | "Cluster" | "Mesos", icon: IconName, label?: string] | string;
   /** The right by which the server filters the first page, or that a form needs. */
   needs?: Need;
 }
@@ -56,8 +54,7 @@ const idOf = (segments: string[]) => segments.join("/").replace(/^\/?/, "/");
 /** An ID is one encoded segment, as in "%2Fshop%2Fdb/edit", or is written out, as in "shop/db". */
 function apps(rest: string[]) {
   if (rest.length === 0) return <AppsPage />;
-  const edited =
-    rest.length > 1 && rest.at(-1) === "edit" && idOf(rest.slice(0, -1));
+  const edited = rest.length > 1 && rest.at(-1) === "edit" && idOf(rest.slice(0, -1));
   if (edited) return <EditPage key={edited} id={edited} />;
   return <AppPage id={idOf(rest)} />;
 }
@@ -73,34 +70,21 @@ function volumes(rest: string[]) {
 function jobs([name, part, task]: string[]) {
   if (name === undefined) return <JobsPage />;
   if (part === "output" && task) return <OutputPage name={name} task={task} />;
-  return part === "edit" ? (
-    <EditJobPage name={name} />
-  ) : (
-    <JobPage name={name} />
-  );
+  return part === "edit" ? <EditJobPage name={name} /> : <JobPage name={name} />;
 }
 
 function hosts([id]: string[]) {
-  return id === undefined ? (
-    <HostsPage />
-  ) : (
-    <AgentPage id={id} section="hosts" />
-  );
+  return id === undefined ? <HostsPage /> : <AgentPage id={id} section="hosts" />;
 }
 
 function agents([id, part]: string[]) {
   if (id === undefined) return <AgentsPage />;
-  return part === "browse" ? (
-    <AgentFilesPage agent={id} />
-  ) : (
-    <AgentPage id={id} section="agents" />
-  );
+  return part === "browse" ? <AgentFilesPage agent={id} /> : <AgentPage id={id} section="agents" />;
 }
 
 function tasks([framework, id, part]: string[]) {
   if (framework === undefined || id === undefined) return <TasksPage />;
-  if (part === "sandbox")
-    return <TaskSandboxPage framework={framework} id={id} />;
+  if (part === "sandbox") return <TaskSandboxPage framework={framework} id={id} />;
   return <TaskPage framework={framework} id={id} />;
 }
 
@@ -116,9 +100,7 @@ const NEEDS: Record<string, Need> = {
   "new-job": right("deploy", JOBS),
   new: right("deploy", HOME === "chronos" ? JOBS : APPS),
   events:
-    HOME === "master"
-      ? clusterRight("none")
-      : right("monitor", HOME === "chronos" ? JOBS : APPS),
+    HOME === "master" ? clusterRight("none") : right("monitor", HOME === "chronos" ? JOBS : APPS),
   secrets: acl("manage_secrets"),
   frameworks: acl("view_frameworks"),
   offers: acl("view_roles"),
@@ -138,23 +120,12 @@ export const SECTIONS = [
   section("projects", "marathon", ["Work", "project"], projects),
   section("problems", "master", ["Work", "alert"], () => <ProblemsPage />),
   section("jobs", "chronos", ["Work", "clock"], jobs),
-  section("deployments", "marathon", ["Work", "deployments"], () => (
-    <DeploymentsPage />
-  )),
-  section("events", HOME, ["Work", "tasks"], ([task]) => (
-    <EventsPage task={task} />
-  )),
+  section("deployments", "marathon", ["Work", "deployments"], () => <DeploymentsPage />),
+  section("events", HOME, ["Work", "tasks"], ([task]) => <EventsPage task={task} />),
   section("hosts", "master", ["Cluster", "agents"], hosts),
-  section(
-    "volumes",
-    "marathon",
-    ["Cluster", "volumes", "Volumes, backups"],
-    volumes,
-  ),
+  section("volumes", "marathon", ["Cluster", "volumes", "Volumes, backups"], volumes),
   section("secrets", "master", ["Cluster", "key"], () => <SecretsPage />),
-  section("certificates", "marathon", ["Cluster", "lock"], () => (
-    <CertificatesPage />
-  )),
+  section("certificates", "marathon", ["Cluster", "lock"], () => <CertificatesPage />),
   section("users", "master", ["Cluster", "users"], () => (
     <WithLogin title="Users">
       <UsersPage />
@@ -168,9 +139,7 @@ export const SECTIONS = [
   section("masters", "master", ["Mesos", "masters"], () => <MastersPage />),
   section("roles", "master", ["Mesos", "roles"], () => <RolesPage />),
   section("offers", "master", ["Mesos", "offers"], () => <OffersPage />),
-  section("maintenance", "master", ["Mesos", "maintenance"], () => (
-    <MaintenancePage />
-  )),
+  section("maintenance", "master", ["Mesos", "maintenance"], () => <MaintenancePage />),
   section("new-project", "marathon", "projects", () => <NewProjectPage />),
   section("graph", "chronos", "jobs", () => <GraphPage />),
   section("new-job", "chronos", "jobs", () => <NewJobPage />),

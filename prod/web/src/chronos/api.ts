@@ -78,39 +78,29 @@ export interface Info {
   trial?: boolean;
 }
 
-export const jobUrl = (name: string) =>
-  `${API}/job/${encodeURIComponent(name)}`;
+export const jobUrl = (name: string) => `${API}/job/${encodeURIComponent(name)}`;
 export const jobLink = (name: string) => href(["jobs", name]);
 
 /** The service whose schedule makes this job: "/shop/report" for "report@shop". */
 export function serviceOfJob(name: string): string | undefined {
-  return name.includes("@")
-    ? `/${name.split("@").reverse().join("/")}`
-    : undefined;
+  return name.includes("@") ? `/${name.split("@").reverse().join("/")}` : undefined;
 }
 
 export function useSummaries() {
-  const { data, error } = useLive<{ jobs: Summary[] }>(
-    `${API}/jobs/summary?recent=12`,
-    {
-      gap: 500,
-    },
-  );
+  const { data, error } = useLive<{ jobs: Summary[] }>(`${API}/jobs/summary?recent=12`, {
+    gap: 500,
+  });
   return { data: data?.jobs, error };
 }
 
 /** The tasks of the runs of these jobs that Chronos still lists, newest first. */
 export function useAttempts(jobs: string[]): (Attempt & { job: string })[] {
   const lists = useEach<{ runs: Run[] }, { job: string }>(
-    jobs.length > 0
-      ? jobs.map((job) => ({ job, url: `${jobUrl(job)}/runs` }))
-      : undefined,
+    jobs.length > 0 ? jobs.map((job) => ({ job, url: `${jobUrl(job)}/runs` })) : undefined,
     3000,
   );
   return (lists.data ?? []).flatMap(({ job, runs }) =>
-    runs.flatMap(({ attempts }) =>
-      attempts.map((attempt) => ({ ...attempt, job })),
-    ),
+    runs.flatMap(({ attempts }) => attempts.map((attempt) => ({ ...attempt, job }))),
   );
 }
 
@@ -120,11 +110,7 @@ export function useInfo(): Info | undefined {
 }
 
 export function saveJob(job: Job): Promise<void> {
-  return send(
-    "POST",
-    `${API}/${job.parents?.length ? "dependency" : "iso8601"}`,
-    job,
-  );
+  return send("POST", `${API}/${job.parents?.length ? "dependency" : "iso8601"}`, job);
 }
 
 /** What the job is doing, or else how its last run ended. */

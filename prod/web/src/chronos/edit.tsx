@@ -10,12 +10,9 @@ import { fitsForm, FORM_FIELDS, JobForm } from "./form";
 
 const SHARED = { formFields: FORM_FIELDS, fitsForm };
 const JOBS = { label: "Jobs", href: href(["jobs"]) };
-const COUNTERS =
-  /^(successCount|errorCount|errorsSinceLastSuccess|lastSuccess|lastError)$/;
+const COUNTERS = /^(successCount|errorCount|errorsSinceLastSuccess|lastSuccess|lastError)$/;
 const definitionOf = (job: Job): Job =>
-  Object.fromEntries(
-    Object.entries(job).filter(([key]) => !COUNTERS.test(key)),
-  );
+  Object.fromEntries(Object.entries(job).filter(([key]) => !COUNTERS.test(key)));
 
 async function save(job: Job): Promise<void> {
   // Chronos would take a job without any trigger as one to run once, now.
@@ -36,28 +33,18 @@ async function create(job: Job): Promise<void> {
       return false;
     },
   );
-  if (exists)
-    throw fieldError(
-      "name",
-      "a job with this name exists; choose another",
-      409,
-    );
+  if (exists) throw fieldError("name", "a job with this name exists; choose another", 409);
   await save(job);
 }
 
 /** The job may have run or been changed since it was `opened`, so only the edits are applied. */
 async function update(opened: Job, edited: Job): Promise<void> {
   if (edited.name !== opened.name) {
-    throw fieldError(
-      "name",
-      "a job cannot be renamed; create another and delete this one",
-    );
+    throw fieldError("name", "a job cannot be renamed; create another and delete this one");
   }
   const keys = Object.keys({ ...opened, ...edited }) as (keyof Job)[];
   const edits = keys
-    .filter(
-      (key) => JSON.stringify(edited[key]) !== JSON.stringify(opened[key]),
-    )
+    .filter((key) => JSON.stringify(edited[key]) !== JSON.stringify(opened[key]))
     .map((key) => [key, edited[key]] as const);
   const current = definitionOf(await get<Job>(jobUrl(opened.name ?? "")));
   await save({ ...current, ...Object.fromEntries(edits) });

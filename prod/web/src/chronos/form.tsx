@@ -31,18 +31,12 @@ export const FORM_FIELDS: (keyof Job)[] = [
   "constraints",
 ];
 
-export function fitsForm({
-  parents,
-  environmentVariables,
-  constraints,
-}: Job): boolean {
+export function fitsForm({ parents, environmentVariables, constraints }: Job): boolean {
   const lists = [parents, environmentVariables, constraints].every((list) =>
     Array.isArray(list ?? []),
   );
   return (
-    lists &&
-    (constraints ?? []).every(Array.isArray) &&
-    (environmentVariables ?? []).every(Boolean)
+    lists && (constraints ?? []).every(Array.isArray) && (environmentVariables ?? []).every(Boolean)
   );
 }
 
@@ -51,29 +45,17 @@ interface Props {
 }
 
 function Preview({ job: { schedule, cron, scheduleTimeZone } }: { job: Job }) {
-  const query = withQuery(`${API}/preview`, {
-    schedule,
-    cron,
-    scheduleTimeZone,
-    limit: 5,
+  const query = withQuery(`${API}/preview`, { schedule, cron, scheduleTimeZone, limit: 5 });
+  const { data, error } = useLive<{ next: string[] }>(schedule || cron ? query : undefined, {
+    every: 10_000,
+    gap: Infinity,
+    keep: true,
   });
-  const { data, error } = useLive<{ next: string[] }>(
-    schedule || cron ? query : undefined,
-    {
-      every: 10_000,
-      gap: Infinity,
-      keep: true,
-    },
-  );
   return (
     <section class="wide preview" aria-label="Next runs">
       <h3>Next runs, in your time zone</h3>
-      {error && (
-        <p class="error">{problemsOf(error)[0]?.message ?? error.message}</p>
-      )}
-      {data?.next.length === 0 && (
-        <p class="muted">This schedule has no further runs.</p>
-      )}
+      {error && <p class="error">{problemsOf(error)[0]?.message ?? error.message}</p>}
+      {data?.next.length === 0 && <p class="muted">This schedule has no further runs.</p>}
       <ol>
         {data?.next.map((time) => (
           <li key={time}>
@@ -97,15 +79,9 @@ function Trigger({ draft }: Props) {
     job.parents?.length ? "parents" : job.cron ? "cron" : "schedule",
   );
   // Looking at another kind of trigger must not lose this one.
-  const known = useRef({
-    cron: "0 * * * *",
-    schedule: "R//PT1H",
-    parents: [] as string[],
-  }).current;
+  const known = useRef({ cron: "0 * * * *", schedule: "R//PT1H", parents: [] as string[] }).current;
   // Each kind has its own time zone, since that of a cron job would move an interval's start.
-  const zones = useRef<Record<string, string | undefined>>({
-    cron: job.scheduleTimeZone,
-  }).current;
+  const zones = useRef<Record<string, string | undefined>>({ cron: job.scheduleTimeZone }).current;
   const choose = (next: string) => {
     if (next === kind) return;
     setKind(next);
@@ -143,9 +119,7 @@ function Trigger({ draft }: Props) {
           hint="Names of jobs, separated by commas. The job runs when all of them have succeeded."
           initial={job.parents?.join(", ")}
           error={draft.error("parents")}
-          onChange={(text) =>
-            draft.change({ parents: text.split(/[\s,]+/).filter(Boolean) })
-          }
+          onChange={(text) => draft.change({ parents: text.split(/[\s,]+/).filter(Boolean) })}
           required
           wide
         />
@@ -158,9 +132,7 @@ function Trigger({ draft }: Props) {
               field="scheduleTimeZone"
               label="Time zone"
               placeholder={kind === "cron" ? "UTC" : "That of the start"}
-              hint={
-                kind === "cron" ? undefined : "It replaces the start's offset."
-              }
+              hint={kind === "cron" ? undefined : "It replaces the start's offset."}
             />
           </div>
           <Preview job={job} />
@@ -173,26 +145,20 @@ function Trigger({ draft }: Props) {
 function Environment({ draft }: Props) {
   const job = draft.value;
   const variables = job.environmentVariables ?? [];
-  const change = (environmentVariables: typeof variables) =>
-    draft.change({ environmentVariables });
+  const change = (environmentVariables: typeof variables) => draft.change({ environmentVariables });
   const cells = (variable: (typeof variables)[number], index: number): Cell[] =>
-    (["name", variable.secret === undefined ? "value" : "secret"] as const).map(
-      (key) => ({
-        name: format.sentence(key),
-        value: variable[key],
-        onChange: (text) =>
-          change(replaceAt(variables, index, { [key]: text })),
-      }),
-    );
+    (["name", variable.secret === undefined ? "value" : "secret"] as const).map((key) => ({
+      name: format.sentence(key),
+      value: variable[key],
+      onChange: (text) => change(replaceAt(variables, index, { [key]: text })),
+    }));
   return (
     <>
       <Input
         label="Image"
         initial={job.container?.image}
         error={draft.error("container")}
-        onChange={(image) =>
-          draft.change({ container: { ...job.container, image } })
-        }
+        onChange={(image) => draft.change({ container: { ...job.container, image } })}
         wide
         code
       />
@@ -204,8 +170,7 @@ function Environment({ draft }: Props) {
         error={draft.error("environmentVariables")}
         add={{
           Variable: () => change([...variables, { name: "", value: "" }]),
-          "Secret variable": () =>
-            change([...variables, { name: "", secret: "" }]),
+          "Secret variable": () => change([...variables, { name: "", secret: "" }]),
         }}
         onRemove={(index) => change(variables.filter((_, i) => i !== index))}
       />
@@ -216,9 +181,7 @@ function Environment({ draft }: Props) {
         initial={job.constraints ?? []}
         error={draft.error("constraints")}
         onChange={(rows) =>
-          draft.change({
-            constraints: rows.map(([a = "", b = "", c = ""]) => [a, b, c]),
-          })
+          draft.change({ constraints: rows.map(([a = "", b = "", c = ""]) => [a, b, c]) })
         }
       />
     </>
@@ -227,31 +190,14 @@ function Environment({ draft }: Props) {
 
 export function JobForm({ draft, isNew }: Props & { isNew?: boolean }) {
   const job = draft.value;
-  const invalid = (...fields: (keyof Job)[]) =>
-    fields.some((field) => draft.error(field));
+  const invalid = (...fields: (keyof Job)[]) => fields.some((field) => draft.error(field));
   const number = { draft, type: "number" } as const;
   const customized =
-    job.container?.image ||
-    job.environmentVariables?.length ||
-    job.constraints?.length;
+    job.container?.image || job.environmentVariables?.length || job.constraints?.length;
   return (
     <>
-      <DraftInput
-        draft={draft}
-        field="name"
-        label="Name"
-        readOnly={!isNew}
-        required
-        wide
-      />
-      <DraftInput
-        draft={draft}
-        field="command"
-        label="Command"
-        lines={3}
-        wide
-        code
-      />
+      <DraftInput draft={draft} field="name" label="Name" readOnly={!isNew} required wide />
+      <DraftInput draft={draft} field="command" label="Command" lines={3} wide code />
       <Trigger draft={draft} />
       <div class="wide">
         <Checkbox
@@ -262,40 +208,12 @@ export function JobForm({ draft, isNew }: Props & { isNew?: boolean }) {
       </div>
       <Group
         title="Resources and retries"
-        open={invalid(
-          "cpus",
-          "mem",
-          "disk",
-          "retries",
-          "maxCompletionTime",
-          "epsilon",
-        )}
+        open={invalid("cpus", "mem", "disk", "retries", "maxCompletionTime", "epsilon")}
       >
-        <DraftInput
-          {...number}
-          field="cpus"
-          label="CPUs"
-          placeholder="Default"
-        />
-        <DraftInput
-          {...number}
-          field="mem"
-          label="Memory (MiB)"
-          placeholder="Default"
-        />
-        <DraftInput
-          {...number}
-          field="disk"
-          label="Disk (MiB)"
-          placeholder="Default"
-        />
-        <DraftInput
-          {...number}
-          field="retries"
-          label="Retries"
-          step={1}
-          placeholder="2"
-        />
+        <DraftInput {...number} field="cpus" label="CPUs" placeholder="Default" />
+        <DraftInput {...number} field="mem" label="Memory (MiB)" placeholder="Default" />
+        <DraftInput {...number} field="disk" label="Disk (MiB)" placeholder="Default" />
+        <DraftInput {...number} field="retries" label="Retries" step={1} placeholder="2" />
         <DraftInput
           {...number}
           field="maxCompletionTime"
@@ -320,23 +238,12 @@ export function JobForm({ draft, isNew }: Props & { isNew?: boolean }) {
       </Group>
       <Group
         title="Image, environment and placement"
-        open={
-          !!customized ||
-          invalid("container", "environmentVariables", "constraints")
-        }
+        open={!!customized || invalid("container", "environmentVariables", "constraints")}
       >
         <Environment draft={draft} />
       </Group>
-      <Group
-        title="Description and owner"
-        open={invalid("description", "owner")}
-      >
-        <DraftInput
-          draft={draft}
-          field="description"
-          label="Description"
-          wide
-        />
+      <Group title="Description and owner" open={invalid("description", "owner")}>
+        <DraftInput draft={draft} field="description" label="Description" wide />
         <DraftInput draft={draft} field="owner" label="Owner" wide />
       </Group>
     </>

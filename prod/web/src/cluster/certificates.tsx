@@ -19,23 +19,11 @@ function askToTurnOn(): void {
     body: (
       <>
         <p>
-          You accept the terms of service of this server. Each host name must
-          lead to port 80 of the load balancers. For wildcards, use{" "}
-          <code>mesos https enable</code>.
+          You accept the terms of service of this server. Each host name must lead to port 80 of the
+          load balancers. For wildcards, use <code>mesos https enable</code>.
         </p>
-        <Input
-          name="server"
-          label="ACME server"
-          initial={LETS_ENCRYPT}
-          code
-          required
-        />
-        <Input
-          name="email"
-          label="Contact"
-          placeholder="ops@example.com"
-          required
-        />
+        <Input name="server" label="ACME server" initial={LETS_ENCRYPT} code required />
+        <Input name="email" label="Contact" placeholder="ops@example.com" required />
         <Input
           name="serverCa"
           label="Authority of a private server"
@@ -61,8 +49,8 @@ function askToTurnOff(): void {
     title: "Turn off automatic HTTPS?",
     body: (
       <p>
-        The certificates are served until they expire, and none is renewed. The
-        settings are forgotten, also those of wildcards.
+        The certificates are served until they expire, and none is renewed. The settings are
+        forgotten, also those of wildcards.
       </p>
     ),
     verb: "Turn off",
@@ -81,17 +69,9 @@ function CertificateStatus({ validUntil, problem }: Certificate) {
 
 const COLUMNS: Column<Certificate>[] = [
   text("Name", (row) => row.name),
-  {
-    key: "validUntil",
-    title: "State",
-    width: 8,
-    cell: (row) => <CertificateStatus {...row} />,
-  },
+  { key: "validUntil", title: "State", width: 8, cell: (row) => <CertificateStatus {...row} /> },
   text("Services", (row) => row.apps.join(", "), true),
-  {
-    ...text("Problem", (row: Certificate) => row.problem ?? "", true),
-    prose: true,
-  },
+  { ...text("Problem", (row: Certificate) => row.problem ?? "", true), prose: true },
   time("Expires", (row) => row.validUntil),
 ];
 
@@ -112,10 +92,7 @@ export function CertificatesPage() {
   return (
     <Page title="Certificates" actions={data && toggle}>
       {data && (
-        <Notice
-          tone="idle"
-          title={`Automatic HTTPS is ${data.server ? "on" : "off"}`}
-        >
+        <Notice tone="idle" title={`Automatic HTTPS is ${data.server ? "on" : "off"}`}>
           {data.server ? (
             <p>Certificates come from {data.server}.</p>
           ) : (

@@ -39,19 +39,14 @@ const MAX_ON_OWN_PAGE = 500;
 const MAX_ELSEWHERE = 3;
 const FOLLOWER_SUFFIX = "/source.follower";
 
-const nameOf = ({ subject }: Problem) =>
-  subject.slice(subject.indexOf(":") + 1);
+const nameOf = ({ subject }: Problem) => subject.slice(subject.indexOf(":") + 1);
 
 function linkOf(problem: Problem): string | undefined {
   const kind = problem.subject.split(":")[0] ?? "";
   // The project's page has the commit and its log.
   if (kind === "app" && problem.subject.endsWith(FOLLOWER_SUFFIX))
-    return href([
-      "projects",
-      nameOf(problem).slice(1, -FOLLOWER_SUFFIX.length),
-    ]);
-  if (kind === "app" || kind === "job")
-    return href([`${kind}s`, nameOf(problem)]);
+    return href(["projects", nameOf(problem).slice(1, -FOLLOWER_SUFFIX.length)]);
+  if (kind === "app" || kind === "job") return href([`${kind}s`, nameOf(problem)]);
   if (["host", "volume", "certificate"].includes(kind))
     return href([`${kind}s`], { q: nameOf(problem) });
   return kind === "log" ? href(["masters"]) : undefined;
@@ -66,18 +61,14 @@ export function useProblemsOf(names: string[]): Problem[] {
 
 /** An agent counts as active for a minute after its host has stopped answering. */
 export function isDown(host: string, problems: Problem[]): boolean {
-  return problems.some(
-    ({ kind, subject }) => kind === "host_down" && subject === `host:${host}`,
-  );
+  return problems.some(({ kind, subject }) => kind === "host_down" && subject === `host:${host}`);
 }
 
 /** Sets the commands in a sentence apart. */
 function Sentence({ text }: { text: string }) {
   return (
     <>
-      {text
-        .split(/[`'](mesos [^`']*)[`']/)
-        .map((part, i) => (i % 2 ? <code>{part}</code> : part))}
+      {text.split(/[`'](mesos [^`']*)[`']/).map((part, i) => (i % 2 ? <code>{part}</code> : part))}
     </>
   );
 }
@@ -131,8 +122,7 @@ export function ProblemList({
               </a>
             ) : (
               <p>
-                <code>mesos status</code> lists the other{" "}
-                {problems.length - most}.
+                <code>mesos status</code> lists the other {problems.length - most}.
               </p>
             )}
           </li>
@@ -146,32 +136,20 @@ export function ProblemList({
  * Says "healthy" only if the masters have just checked everything and found nothing.
  * They list a problem only once it has lasted, so a page that already shows one sets `doubted`.
  */
-export function ClusterHealth({
-  most,
-  doubted,
-}: {
-  most?: number;
-  doubted?: boolean;
-}) {
+export function ClusterHealth({ most, doubted }: { most?: number; doubted?: boolean }) {
   const { data, error } = useContext(Problems);
-  const title = data?.partial
-    ? "Your teams have no problems"
-    : "The cluster is healthy";
+  const title = data?.partial ? "Your teams have no problems" : "The cluster is healthy";
   const unknown = error ? [error.message] : (data?.unknown ?? []);
   return (
     <>
       {unknown.length > 0 ? (
-        <Notice
-          tone="warn"
-          title={`The cluster's health is ${error ? "" : "partly "}unknown`}
-        >
+        <Notice tone="warn" title={`The cluster's health is ${error ? "" : "partly "}unknown`}>
           {unknown.map((line) => (
             <p key={line}>{line}</p>
           ))}
         </Notice>
       ) : (
-        data?.problems.length === 0 &&
-        !doubted && <Notice tone="good" title={title} />
+        data?.problems.length === 0 && !doubted && <Notice tone="good" title={title} />
       )}
       <ProblemList problems={data?.problems ?? []} most={most} />
     </>
@@ -185,29 +163,20 @@ export function TrialNotice({ marked }: { marked: boolean }) {
   if (!useStore(isTrial)) return null;
   return (
     <Notice tone="warn" title="This cluster is a trial">
-      <p>
-        It was restored from a backup, and changes here do not reach the
-        original.
-      </p>
+      <p>It was restored from a backup, and changes here do not reach the original.</p>
     </Notice>
   );
 }
 
 function Receivers() {
-  type Receiver = Record<"name" | "format" | "host", string> & {
-    error?: string;
-  };
-  const { data } = useLive<{ receivers: Receiver[] }>("ui/alerts", {
-    every: 10_000,
-    gap: 5000,
-  });
+  type Receiver = Record<"name" | "format" | "host", string> & { error?: string };
+  const { data } = useLive<{ receivers: Receiver[] }>("ui/alerts", { every: 10_000, gap: 5000 });
   if (!data) return null;
   return (
     <Card title="Alerts">
       {data.receivers.length === 0 && (
         <Empty title="No webhook is told of problems">
-          <code>mesos alerts add</code> sends them to Slack, ntfy or
-          Alertmanager.
+          <code>mesos alerts add</code> sends them to Slack, ntfy or Alertmanager.
         </Empty>
       )}
       <ul class="list">

@@ -33,12 +33,7 @@ const CLUSTER_RIGHTS = ["none", "monitor", "read", "administer"];
 const TEAM_RIGHTS = ["none", "read", "deploy", "administer"];
 
 /** Returns the master's account of the change, which also says what it has left in place. */
-async function change(
-  method: string,
-  list: string,
-  name: string,
-  body?: object,
-): Promise<string> {
+async function change(method: string, list: string, name: string, body?: object): Promise<string> {
   const response = await open(`ui/${list}/${encodeURIComponent(name.trim())}`, {
     method,
     headers: { "Content-Type": "application/json" },
@@ -47,12 +42,7 @@ async function change(
   return ((await response.json()) as { message: string }).message;
 }
 
-function Right(props: {
-  name: string;
-  label: string;
-  rights: string[];
-  initial?: string;
-}) {
+function Right(props: { name: string; label: string; rights: string[]; initial?: string }) {
   const [value, setValue] = useState(props.initial ?? "none");
   return (
     <Select
@@ -70,19 +60,14 @@ function askToSave(teams: Team[], user?: User): void {
     title: user ? `Edit ${user.name}` : "New user",
     body: (
       <>
-        {!user && (
-          <Input name="name" label="Name" autocomplete="off" required />
-        )}
+        {!user && <Input name="name" label="Name" autocomplete="off" required />}
         <Input
           name="password"
           label="Password"
           type="password"
           autocomplete="new-password"
           required={!user}
-          hint={
-            user &&
-            "Leave it empty to keep it. A new one ends the user's sessions."
-          }
+          hint={user && "Leave it empty to keep it. A new one ends the user's sessions."}
         />
         <Right
           name="right"
@@ -108,19 +93,11 @@ function askToSave(teams: Team[], user?: User): void {
       const edited = teams
         .map(({ name }) => [name, input(`team ${name}`)] as const)
         .filter(([name, right]) => right !== (held.get(name) ?? "none"));
-      return change(
-        user ? "PUT" : "POST",
-        "users",
-        user?.name ?? input("name"),
-        {
-          password: input("password") || undefined,
-          right:
-            input("right") === (user?.right ?? "none")
-              ? undefined
-              : input("right"),
-          teams: edited.length > 0 ? Object.fromEntries(edited) : undefined,
-        },
-      );
+      return change(user ? "PUT" : "POST", "users", user?.name ?? input("name"), {
+        password: input("password") || undefined,
+        right: input("right") === (user?.right ?? "none") ? undefined : input("right"),
+        teams: edited.length > 0 ? Object.fromEntries(edited) : undefined,
+      });
     },
   });
 }
@@ -144,12 +121,7 @@ function askToAddTeam(): void {
       const name = input("name").trim();
       const confirmed = force && name === refused;
       refused = name;
-      return change(
-        "POST",
-        "teams",
-        name,
-        confirmed ? { "secrets+": [name] } : {},
-      );
+      return change("POST", "teams", name, confirmed ? { "secrets+": [name] } : {});
     },
     forcible: (error) =>
       error.hasCode("takes-secrets")
@@ -159,8 +131,7 @@ function askToAddTeam(): void {
 }
 
 const CONSEQUENCES = {
-  users:
-    "The user's sessions and tokens end at once. What the user has deployed keeps running.",
+  users: "The user's sessions and tokens end at once. What the user has deployed keeps running.",
   teams:
     "Its members lose their rights in it, and its registry logins are deleted. Its apps, jobs, volumes and secrets stay.",
 };
@@ -189,9 +160,7 @@ const grants = (rights: Record<string, string>) =>
 
 const USERS: Column<User>[] = [
   text("Name", (user) => user.name),
-  text("Cluster", (user) =>
-    user.right === "none" ? "–" : format.sentence(user.right),
-  ),
+  text("Cluster", (user) => (user.right === "none" ? "–" : format.sentence(user.right))),
   text("Teams", (user) => grants(user.teams), true),
 ];
 
@@ -215,15 +184,11 @@ export function UsersPage() {
       {user.name !== principal && <Remove list="users" name={user.name} />}
     </>
   ));
-  const ofTeam = actions(7, (team: Team) => (
-    <Remove list="teams" name={team.name} />
-  ));
+  const ofTeam = actions(7, (team: Team) => <Remove list="teams" name={team.name} />);
   const buttons = (
     <>
       {principal && (
-        <Button onClick={() => askForOwnPassword(principal)}>
-          Change my password
-        </Button>
+        <Button onClick={() => askForOwnPassword(principal)}>Change my password</Button>
       )}
       {administers && <Button onClick={askToAddTeam}>New team</Button>}
       {administers && (
@@ -233,9 +198,7 @@ export function UsersPage() {
       )}
     </>
   );
-  const people = users.data?.users.filter(
-    (user) => !user.service && !user.removed,
-  );
+  const people = users.data?.users.filter((user) => !user.service && !user.removed);
   return (
     <Page title="Users" actions={buttons}>
       <LocalTable
@@ -255,9 +218,7 @@ export function UsersPage() {
         maxRows={8}
         loaded={{ data: data?.teams, error }}
         empty={
-          <Empty title="No teams yet">
-            A team's members see and deploy only its own projects.
-          </Empty>
+          <Empty title="No teams yet">A team's members see and deploy only its own projects.</Empty>
         }
       />
     </Page>

@@ -1,9 +1,6 @@
 const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const short = new Intl.NumberFormat("en", { maximumSignificantDigits: 3 });
-const dateTime = new Intl.DateTimeFormat(undefined, {
-  dateStyle: "medium",
-  timeStyle: "medium",
-});
+const dateTime = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
 
 export function number(value: number): string {
   return (Math.abs(value) >= 100 ? whole : short).format(value);
@@ -19,10 +16,7 @@ export function percent(part: number, total = 1): string {
 
 export function bytes(value: number): string {
   const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
-  const power = Math.min(
-    Math.floor(Math.log2(Math.max(value, 1)) / 10),
-    units.length - 1,
-  );
+  const power = Math.min(Math.floor(Math.log2(Math.max(value, 1)) / 10), units.length - 1);
   return `${number(value / 1024 ** power)} ${units[power]}`;
 }
 
@@ -45,9 +39,7 @@ export type Moment = number | string | null | undefined;
 /** Unix seconds, or undefined if the moment is unknown or out of range. */
 export function seconds(moment: Moment): number | undefined {
   if (!moment) return undefined;
-  const time = new Date(
-    typeof moment === "number" ? moment * 1000 : moment,
-  ).getTime();
+  const time = new Date(typeof moment === "number" ? moment * 1000 : moment).getTime();
   return Number.isNaN(time) ? undefined : time / 1000;
 }
 
@@ -58,9 +50,7 @@ export function date(moment: Moment): string {
 
 /** "Gone by operator" for "TASK_GONE_BY_OPERATOR". */
 export function sentence(constant: string): string {
-  const words = constant
-    .replace(/^(TASK|REASON|SOURCE)_/, "")
-    .replaceAll("_", " ");
+  const words = constant.replace(/^(TASK|REASON|SOURCE)_/, "").replaceAll("_", " ");
   return words.charAt(0).toUpperCase() + words.slice(1).toLowerCase();
 }
 
@@ -71,9 +61,7 @@ export function shortId(id: string): string {
 
 /** The ID of the app or pod of one of Marathon's tasks. */
 export function appOfTask(id: string): string | undefined {
-  return /^([a-z0-9_.-]+)\.instance-[0-9a-f-]{36}\./
-    .exec(id)?.[1]
-    ?.replace(/^|_/g, "/");
+  return /^([a-z0-9_.-]+)\.instance-[0-9a-f-]{36}\./.exec(id)?.[1]?.replace(/^|_/g, "/");
 }
 
 /** Mesos knows the tasks of the app "/shop/web" as "web.shop". */

@@ -34,20 +34,13 @@ export class HttpError extends Error {
 
 export function toError(thrown: unknown): HttpError {
   if (thrown instanceof HttpError) return thrown;
-  return new HttpError(
-    thrown instanceof Error ? thrown.message : String(thrown),
-    0,
-  );
+  return new HttpError(thrown instanceof Error ? thrown.message : String(thrown), 0);
 }
 
 const TIMEOUT_MS = 30_000;
 
 /** The latest request that was refused for want of a valid login. */
-export const challenge = new Store({
-  target: "",
-  program: HOME,
-  changes: false,
-});
+export const challenge = new Store({ target: "", program: HOME, changes: false });
 
 export function withQuery(path: string, params: Params = {}): string {
   const query = new URLSearchParams();
@@ -98,22 +91,12 @@ export async function open(
       },
     });
   } catch {
-    const unknown = init.method
-      ? " The change may or may not have been made."
-      : "";
+    const unknown = init.method ? " The change may or may not have been made." : "";
     throw new HttpError(`${location.host} does not answer.${unknown}`, 0);
   }
   if (response.status === 401) {
-    challenge.set({
-      target,
-      program: programOf(target),
-      changes: !!init.method,
-    });
-    if (!login)
-      throw new HttpError(
-        "This needs a login. Sign in, if the cluster has logins.",
-        401,
-      );
+    challenge.set({ target, program: programOf(target), changes: !!init.method });
+    if (!login) throw new HttpError("This needs a login. Sign in, if the cluster has logins.", 401);
   }
   if (!response.ok) throw await errorOf(response);
   return response;
@@ -127,11 +110,7 @@ export async function get<T>(target: string): Promise<T> {
 }
 
 /** Has no time limit, because giving up would leave the outcome unknown. */
-export async function send(
-  method: string,
-  target: string,
-  body?: unknown,
-): Promise<void> {
+export async function send(method: string, target: string, body?: unknown): Promise<void> {
   await open(target, {
     method,
     headers: { "Content-Type": "application/json" },
@@ -146,7 +125,5 @@ export function webUrl(url: string | undefined): string | undefined {
 
 /** What precedes the "#" in a link to a master's page, given the leader's address. */
 export function masterPage(leaderUrl: string | undefined): string | undefined {
-  return HOME === "master"
-    ? location.pathname + location.search
-    : webUrl(leaderUrl);
+  return HOME === "master" ? location.pathname + location.search : webUrl(leaderUrl);
 }

@@ -24,20 +24,11 @@ const KEYS: Record<string, string> = {
 };
 
 const plain = (text: string) =>
-  text.replace(
-    /\berror\.(\w+\.\w+)/g,
-    (key, name: string) => KEYS[name] ?? key,
-  );
+  text.replace(/\berror\.(\w+\.\w+)/g, (key, name: string) => KEYS[name] ?? key);
 
 /** A refusal that is shown at the field of this path or name. Chronos gives its own this form. */
-export function fieldError(
-  path: string,
-  problem: string,
-  status = 400,
-): HttpError {
-  return new HttpError(`'${path}': ${problem}`, status, undefined, [
-    FIELD_CODE + path,
-  ]);
+export function fieldError(path: string, problem: string, status = 400): HttpError {
+  return new HttpError(`'${path}': ${problem}`, status, undefined, [FIELD_CODE + path]);
 }
 
 function problem(path: string, message: string): Problem {
@@ -47,32 +38,22 @@ function problem(path: string, message: string): Problem {
 
 export function problemsOf(error: HttpError): Problem[] {
   const { message, codes, status } = error;
-  const code = codes
-    ?.find((each) => each.startsWith(FIELD_CODE))
-    ?.slice(FIELD_CODE.length);
+  const code = codes?.find((each) => each.startsWith(FIELD_CODE))?.slice(FIELD_CODE.length);
   const path = code && decodeURIComponent(code);
   if (path) return [problem(path, message.replace(`'${path}': `, ""))];
-  if (status === 409 && error.hasCode("id-taken"))
-    return [problem("id", message)];
+  if (status === 409 && error.hasCode("id-taken")) return [problem("id", message)];
   const { details } = (error.body ?? {}) as {
     details?: string | { path: string; errors: string[] }[];
   };
-  if (typeof details === "string")
-    return [problem("/", `${message}: ${details}`)];
+  if (typeof details === "string") return [problem("/", `${message}: ${details}`)];
   if (!Array.isArray(details)) return [];
   // Except for these two texts, the message is itself the first problem.
-  const first = /^(Object is not valid|Invalid JSON)$/.test(message)
-    ? []
-    : [problem("/", message)];
-  return [
-    ...first,
-    ...details.map((each) => problem(each.path, each.errors.join("; "))),
-  ];
+  const first = /^(Object is not valid|Invalid JSON)$/.test(message) ? [] : [problem("/", message)];
+  return [...first, ...details.map((each) => problem(each.path, each.errors.join("; ")))];
 }
 
 /** A command in quotes, a command's flag with its value, or a request's key in quotes. */
-const TERM =
-  /[`']mesos [^`']*[`']|(?<![\w-])--([a-z][\w-]*)(?:=[^\s,;]*[^\s,;.])?|'(\w+)'/g;
+const TERM = /[`']mesos [^`']*[`']|(?<![\w-])--([a-z][\w-]*)(?:=[^\s,;]*[^\s,;.])?|'(\w+)'/g;
 /** Advice on a command's flag. Only the servers' own flags, which stay, have an underscore. */
 const ADVICE =
   /(?:[;,.] (?:or )?)(?:to [^;,.]*, )?(?:(?:add|use|pass|leave out) )?--[a-z-]+(?![\w-])[^;.]*/gi;
@@ -81,19 +62,14 @@ const ADVICE =
  * The servers advise flags of the commands. This names the page's control for each flag instead,
  * and leaves out the advice on a flag that has none. `controls` has the labels by flag.
  */
-export function inPageTerms(
-  text: string,
-  controls: Record<string, string> = {},
-): string {
+export function inPageTerms(text: string, controls: Record<string, string> = {}): string {
   return plain(text)
     .replace(/ \(force=true\)/g, "")
     .replace(/force=true \(--force\)/g, "--force")
-    .replace(
-      /(\b(?:add|use|pass) )?(--[a-z][\w-]*)/gi,
-      (all, verb?: string, flag?: string) =>
-        verb && controls[flag?.slice(2) ?? ""]
-          ? `${/^[A-Z]/.test(verb) ? "Use" : "use"} ${flag}`
-          : all,
+    .replace(/(\b(?:add|use|pass) )?(--[a-z][\w-]*)/gi, (all, verb?: string, flag?: string) =>
+      verb && controls[flag?.slice(2) ?? ""]
+        ? `${/^[A-Z]/.test(verb) ? "Use" : "use"} ${flag}`
+        : all,
     )
     .replace(TERM, (all, flag?: string, key?: string) => {
       const label = controls[flag ?? (key?.includes("_") ? key : "")];

@@ -31,11 +31,7 @@ interface Granted {
 
 export type Need = (granted: Granted) => Extent;
 
-export const Rights = createContext<Granted>({
-  master: {},
-  marathon: {},
-  chronos: {},
-});
+export const Rights = createContext<Granted>({ master: {}, marathon: {}, chronos: {} });
 
 /** Keeps reading the rights, since an administrator may change them at any time. */
 export function useGranted(): Granted {
@@ -43,10 +39,7 @@ export function useGranted(): Granted {
   const master = useLive<OfMaster>("ui/session", often);
   const marathon = useLive<OfFramework>("marathon/quorate/rights", often);
   const chronos = useLive<OfFramework>("chronos/quorate/rights", often);
-  return useMemo(
-    () => ({ master, marathon, chronos }),
-    [master, marathon, chronos],
-  );
+  return useMemo(() => ({ master, marathon, chronos }), [master, marathon, chronos]);
 }
 
 export const useExtent = (need: Need = () => "all") => need(useContext(Rights));
@@ -57,31 +50,20 @@ export function useMay(need?: Need): boolean {
 }
 
 /** A server that tells no rights, as to an anonymous user, decides on each request. */
-function judge<T>(
-  { data, error }: Loaded<T>,
-  extentOf: (data: T) => Extent,
-): Extent {
+function judge<T>({ data, error }: Loaded<T>, extentOf: (data: T) => Extent): Extent {
   return data ? extentOf(data) : error && !error.transient ? "all" : undefined;
 }
 
-const covers = (held: Right, wanted: Right) =>
-  RIGHTS.indexOf(held) >= RIGHTS.indexOf(wanted);
+const covers = (held: Right, wanted: Right) => RIGHTS.indexOf(held) >= RIGHTS.indexOf(wanted);
 
 /** These stand for all that Marathon has, and for all jobs. */
 export const APPS = "/";
 export const JOBS = "";
 
-function owns(
-  { groups, jobs }: OfFramework["teams"][number],
-  id: string,
-): boolean {
+function owns({ groups, jobs }: OfFramework["teams"][number], id: string): boolean {
   // The job "report@shop" is the service "/shop/report".
-  const path = id.includes("@")
-    ? `/${id.split("@").reverse().join("/")}/`
-    : `${id}/`;
-  const prefixes = groups.map((group) =>
-    group.endsWith("*") ? group.slice(0, -1) : `${group}/`,
-  );
+  const path = id.includes("@") ? `/${id.split("@").reverse().join("/")}/` : `${id}/`;
+  const prefixes = groups.map((group) => (group.endsWith("*") ? group.slice(0, -1) : `${group}/`));
   return [...prefixes, ...jobs].some((prefix) => path.startsWith(prefix));
 }
 
@@ -101,18 +83,14 @@ export function clusterRight(wanted: Right): Need {
   return ({ master }) =>
     judge(master, (own) => {
       if (covers(own.right, wanted)) return "all";
-      return Object.values(own.teams).some((held) => covers(held, wanted))
-        ? "some"
-        : "none";
+      return Object.values(own.teams).some((held) => covers(held, wanted)) ? "some" : "none";
     });
 }
 
 /** An action of the masters' ACLs. An anonymous user may try, and is then asked to sign in. */
 export function acl(action: string): Need {
   return ({ master }) =>
-    judge(master, (own) =>
-      own.principal ? (own.may?.[action] ?? "none") : "all",
-    );
+    judge(master, (own) => (own.principal ? (own.may?.[action] ?? "none") : "all"));
 }
 
 /** A right in some teams is not enough for this need. */
@@ -120,6 +98,5 @@ export function overAll(need: Need): Need {
   return (granted) => (need(granted) === "some" ? "none" : need(granted));
 }
 
-export const useMayChange = (_: "app" | "job", id: string) =>
-  useMay(right("deploy", id));
+export const useMayChange = (_: "app" | "job", id: string) => useMay(right("deploy", id));
 export const useAdministers = () => useMay(overAll(right("administer", APPS)));

@@ -43,22 +43,16 @@ export async function checkSession(): Promise<void> {
     if (status === 401) return close(used && "Your session has ended.");
     if (session.value.state !== "unknown") return;
     // Without a leader a token may be unverifiable, while a password still works.
-    if (status === 503 && used)
-      return session.set({ state: "closed", note: message });
+    if (status === 503 && used) return session.set({ state: "closed", note: message });
     session.set({ state: "unknown", note: message });
     setTimeout(() => void checkSession(), RETRY_MS);
   }
 }
 
 /** Returns undefined if the program does not accept the header. */
-async function identify(
-  program: Program,
-  header: string,
-): Promise<Session | undefined> {
+async function identify(program: Program, header: string): Promise<Session | undefined> {
   try {
-    const response = await open(identityAt(program), {
-      headers: { Authorization: header },
-    });
+    const response = await open(identityAt(program), { headers: { Authorization: header } });
     const { principal } = (await response.json()) as Session;
     return principal ? { state: "open", principal } : undefined;
   } catch (thrown) {
@@ -70,10 +64,7 @@ async function identify(
 /** Returns undefined if the masters keep no session for this login now. */
 async function newToken(login: string): Promise<string | undefined> {
   try {
-    const response = await open(SESSION, {
-      method: "POST",
-      headers: { Authorization: login },
-    });
+    const response = await open(SESSION, { method: "POST", headers: { Authorization: login } });
     const header = `Bearer ${((await response.json()) as { token: string }).token}`;
     // A standby learns of the token a moment after the leader.
     for (let attempt = 0; attempt < TOKEN_ATTEMPTS; attempt++) {
@@ -107,14 +98,8 @@ export async function signOut(onlyHere: boolean): Promise<void> {
 
 challenge.subscribe(() => {
   const { target, program, changes } = challenge.value;
-  if (
-    session.value.state !== "open" ||
-    target === identityAt(HOME) ||
-    target === SESSION
-  )
-    return;
-  if (!session.value.principal && (changes || program !== HOME))
-    loginWantedBy.set(program);
+  if (session.value.state !== "open" || target === identityAt(HOME) || target === SESSION) return;
+  if (!session.value.principal && (changes || program !== HOME)) loginWantedBy.set(program);
   void checkSession();
 });
 // Another tab has signed in or out.

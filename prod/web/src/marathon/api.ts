@@ -30,13 +30,11 @@ export interface Deployment {
 /** The fields of a definition are passed through unless the UI shows them. */
 export type Definition = Record<string, unknown>;
 
-const encodeId = (id: string) =>
-  id.split("/").map(encodeURIComponent).join("/");
+const encodeId = (id: string) => id.split("/").map(encodeURIComponent).join("/");
 
 export const urls = {
   summaries: (id: string) => `v2/quorate/apps${id === "/" ? "" : encodeId(id)}`,
-  project: (id: string) =>
-    `v2/quorate/projects${id === "/" ? "" : encodeId(id)}`,
+  project: (id: string) => `v2/quorate/projects${id === "/" ? "" : encodeId(id)}`,
   source: (id: string) => `v2/quorate/sources${id === "/" ? "" : encodeId(id)}`,
   group: (id: string) => `v2/groups${encodeId(id)}`,
   spec: (kind: Kind, id: string) => `v2/${kind}s${encodeId(id)}`,
@@ -53,8 +51,7 @@ export const links = {
   app: (id: string, tab?: string) => href(["apps", id], { tab }),
   logs: (id: string, task: string) => href(["apps", id], { tab: "logs", task }),
   project: (id: string) => href(["projects", ...id.split("/").filter(Boolean)]),
-  volume: (name: string) =>
-    href(["volumes", ...name.split("/").filter(Boolean)]),
+  volume: (name: string) => href(["volumes", ...name.split("/").filter(Boolean)]),
   edit: (id: string) => href(["apps", id, "edit"]),
   group: (id: string) => href(["apps"], { group: id === "/" ? "" : id }),
 };
@@ -71,10 +68,7 @@ export function crumbsOf(id: string): { label: string; href: string }[] {
 export const parentOf = (id: string) => id.slice(0, id.lastIndexOf("/"));
 
 /** What leads to the page of an app: its project, or on Marathon's own port its groups. */
-export function crumbsOfApp(
-  id: string,
-  ofService: boolean,
-): { label: string; href: string }[] {
+export function crumbsOfApp(id: string, ofService: boolean): { label: string; href: string }[] {
   const project = parentOf(id);
   if (!project || (HOME !== "master" && !ofService)) return crumbsOf(id);
   return [
@@ -84,26 +78,18 @@ export function crumbsOfApp(
 }
 
 /** Whether the definition is that of a service of a Compose file. */
-export function isService(
-  definition: { labels?: unknown } | undefined,
-): boolean {
-  return !!(definition?.labels as Definition | undefined)
-    ?.QUORATE_COMPOSE_SERVICE;
+export function isService(definition: { labels?: unknown } | undefined): boolean {
+  return !!(definition?.labels as Definition | undefined)?.QUORATE_COMPOSE_SERVICE;
 }
 
 export function useInfo(): { info?: Info; masterUrl?: string } {
   const info = useLive<Info>("v2/info", { gap: 3000 }).data;
-  return {
-    info,
-    masterUrl: masterPage(info?.marathon_config.mesos_leader_ui_url),
-  };
+  return { info, masterUrl: masterPage(info?.marathon_config.mesos_leader_ui_url) };
 }
 
 /** Without the members that Marathon adds to a definition. */
 export function withoutVersion(definition: Definition): Definition {
-  const own = Object.entries(definition).filter(
-    ([key]) => !/^version(Info)?$/.test(key),
-  );
+  const own = Object.entries(definition).filter(([key]) => !/^version(Info)?$/.test(key));
   return Object.fromEntries(own);
 }
 
@@ -120,7 +106,6 @@ export function isLocked(error: HttpError): boolean {
 }
 
 export function forcible(error: HttpError): string | undefined {
-  if (isLocked(error))
-    return "A deployment is still in progress. Continuing cancels it.";
+  if (isLocked(error)) return "A deployment is still in progress. Continuing cancels it.";
   return refusalOf(error).warnings;
 }

@@ -28,18 +28,13 @@ const absolute = (id = "") => `/${id.split("/").filter(Boolean).join("/")}`;
 function checkSameId(definition: App, id: string): void {
   if (definition.id === undefined || absolute(definition.id) === id) return;
   const errors = [`must stay ${id}; use New App to make a copy`];
-  throw new HttpError("The ID cannot change", 422, {
-    details: [{ path: "/id", errors }],
-  });
+  throw new HttpError("The ID cannot change", 422, { details: [{ path: "/id", errors }] });
 }
 
 async function create(app: App, anyway: boolean): Promise<void> {
   const id = absolute(typeof app.id === "string" ? app.id : "");
   const url = "containers" in app ? "v2/pods" : "v2/apps";
-  await reviewAndDeploy(
-    { id, method: "POST", url, body: app, editor: ["new"] },
-    anyway,
-  );
+  await reviewAndDeploy({ id, method: "POST", url, body: app, editor: ["new"] }, anyway);
   toast(`Creating ${id}`);
   navigate(links.app(id));
 }
@@ -53,19 +48,8 @@ export function NewAppPage() {
       <Editor<App>
         {...SHARED}
         key={from}
-        initial={
-          failed ?? {
-            id: group && `${group}/`,
-            cpus: 0.1,
-            mem: 128,
-            instances: 1,
-          }
-        }
-        form={
-          failed && !fitsForm(failed)
-            ? undefined
-            : (draft) => <AppForm draft={draft} isNew />
-        }
+        initial={failed ?? { id: group && `${group}/`, cpus: 0.1, mem: 128, instances: 1 }}
+        form={failed && !fitsForm(failed) ? undefined : (draft) => <AppForm draft={draft} isNew />}
         verb="Create"
         cancel={links.group(group)}
         save={create}
@@ -81,12 +65,9 @@ export function EditPage({ id }: { id: string }) {
   const [opened, setOpened] = useState(summary.data);
   if (!opened && summary.data) setOpened(summary.data);
   const { kind, version } = opened ?? {};
-  const stored = useLive<Definition>(
-    kind && version && urls.version(kind, id, version),
-    {
-      gap: Infinity,
-    },
-  );
+  const stored = useLive<Definition>(kind && version && urls.version(kind, id, version), {
+    gap: Infinity,
+  });
   const crumbs = [
     ...crumbsOfApp(id, isService(stored.data)),
     { label: id.slice(id.lastIndexOf("/") + 1), href: links.app(id) },
@@ -94,20 +75,12 @@ export function EditPage({ id }: { id: string }) {
   return (
     <Page title="Edit" crumbs={crumbs}>
       {summary.data && summary.data.version !== version && (
-        <Notice
-          tone="warn"
-          title="The definition has changed since you opened this page"
-        >
-          <p>
-            Deploying replaces that change. Reload the page to start from it.
-          </p>
+        <Notice tone="warn" title="The definition has changed since you opened this page">
+          <p>Deploying replaces that change. Reload the page to start from it.</p>
         </Notice>
       )}
       {isService(stored.data) && (
-        <Notice
-          tone="idle"
-          title="The next deployment of the Compose file replaces this edit"
-        >
+        <Notice tone="idle" title="The next deployment of the Compose file replaces this edit">
           <p>To keep a change, also make it in the file.</p>
         </Notice>
       )}
@@ -116,9 +89,7 @@ export function EditPage({ id }: { id: string }) {
           {...SHARED}
           key={from}
           initial={definitionOf(from) ?? withoutVersion(stored.data)}
-          form={
-            kind === "app" ? (draft) => <AppForm draft={draft} /> : undefined
-          }
+          form={kind === "app" ? (draft) => <AppForm draft={draft} /> : undefined}
           verb="Deploy"
           cancel={links.app(id)}
           save={async (definition, anyway) => {

@@ -42,9 +42,7 @@ export function useSource(id: string | undefined): Loaded<Source> {
 function askToForget({ id, repository, hold }: Source): void {
   const follows = repository && !hold;
   ask({
-    title: follows
-      ? `Stop following ${repository}?`
-      : "Discard this deployment?",
+    title: follows ? `Stop following ${repository}?` : "Discard this deployment?",
     body: <p>The services of {id} keep running as they are.</p>,
     verb: follows ? "Stop following" : "Discard",
     danger: true,
@@ -68,21 +66,15 @@ const inComposeWords = (log: string) =>
 function FollowerErrors({ id }: { id: string }) {
   const failed = useSummary(id).data?.lastTaskFailure?.taskId;
   const task = useTasks("app", id).data?.[0]?.task ?? failed;
-  const url =
-    task &&
-    withQuery(taskUrl(task, "stderr"), { lines: true, tail: 3, length: 4096 });
-  const { data } = useLive<{ lines?: { data: string }[] }>(url, {
-    every: 2000,
-    keep: true,
-  });
+  const url = task && withQuery(taskUrl(task, "stderr"), { lines: true, tail: 3, length: 4096 });
+  const { data } = useLive<{ lines?: { data: string }[] }>(url, { every: 2000, keep: true });
   const text = data?.lines?.map((line) => line.data).join("");
   return text ? <p class="padded error">{text}</p> : null;
 }
 
 /** A pasted file that has been deployed needs no more attention. */
 export function SourceCard({ source }: { source: Source }) {
-  const { id, repository, hold, state, log, hook, commit, runningCommit } =
-    source;
+  const { id, repository, hold, state, log, hook, commit, runningCommit } = source;
   const status = source.status ?? (source.heldServices ? "held" : state);
   const mayChange = useMayChange("app", id);
   if (!repository && state === "deployed") return null;
@@ -91,9 +83,7 @@ export function SourceCard({ source }: { source: Source }) {
   const hookUrl = source.hookUrl ?? (hook && urlOf(hook.slice(1)).href);
   const deploy = () =>
     perform(
-      send("POST", `${urls.source(id)}::deploy${planned}`).then(() =>
-        navigate(links.project(id)),
-      ),
+      send("POST", `${urls.source(id)}::deploy${planned}`).then(() => navigate(links.project(id))),
       `Deploying ${id}`,
     );
   const tools = (
@@ -125,10 +115,7 @@ export function SourceCard({ source }: { source: Source }) {
             ["Branch", source.branch],
             ["Path", source.path],
             ["Commit", commit && <code>{commit.slice(0, 12)}</code>],
-            [
-              "Running commit",
-              runningCommit !== commit && runningCommit?.slice(0, 12),
-            ],
+            ["Running commit", runningCommit !== commit && runningCommit?.slice(0, 12)],
             ["Waiting commit", source.waitingCommit?.slice(0, 12)],
             ["Attempt", source.attempt && String(source.attempt)],
             ["Commits", source.paused && "are held until the project starts"],
@@ -137,19 +124,13 @@ export function SourceCard({ source }: { source: Source }) {
           ]}
         />
       )}
-      {source.error && !log?.includes(source.error) && (
-        <p class="padded error">{source.error}</p>
-      )}
+      {source.error && !log?.includes(source.error) && <p class="padded error">{source.error}</p>}
       {source.fetchError && <p class="padded error">{source.fetchError}</p>}
       {source.waitReason && <p class="padded muted">{source.waitReason}</p>}
       {state === "waiting" && <FollowerErrors id={`${id}/source.follower`} />}
       {log && (
         <details class="change" open={state !== "deployed"}>
-          <summary>
-            {hold && state !== "failed"
-              ? "What the deployment will do"
-              : "Output"}
-          </summary>
+          <summary>{hold && state !== "failed" ? "What the deployment will do" : "Output"}</summary>
           <pre class="output code" tabIndex={0}>
             {inComposeWords(log)}
           </pre>
@@ -172,27 +153,18 @@ async function plan(form: FormData): Promise<string> {
   const text = (name: string) => (form.get(name) as string | null) ?? "";
   const line = (name: string) => text(name).trim() || undefined;
   const id = `/${text("name").split("/").map(idSegment).filter(Boolean).join("/")}`;
-  if (id === "/")
-    throw new Error("The name needs a letter from a to z, or a digit.");
-  const existing = await get<Source>(urls.source(id)).catch(
-    (error: HttpError) => {
-      if (error.status !== 404) throw error;
-    },
-  );
+  if (id === "/") throw new Error("The name needs a letter from a to z, or a digit.");
+  const existing = await get<Source>(urls.source(id)).catch((error: HttpError) => {
+    if (error.status !== 404) throw error;
+  });
   if (existing?.repository && !existing.hold) {
-    throw new Error(
-      `${id} follows ${existing.repository}. Stop that first, or use another name.`,
-    );
+    throw new Error(`${id} follows ${existing.repository}. Stop that first, or use another name.`);
   }
   const credentials = line("credentials") && `${id.slice(1)}/git`;
   if (credentials) {
     const headers = { "Content-Type": "application/octet-stream" };
     const body = text("credentials");
-    await open(`secrets/${encodeURIComponent(credentials)}`, {
-      method: "PUT",
-      headers,
-      body,
-    });
+    await open(`secrets/${encodeURIComponent(credentials)}`, { method: "PUT", headers, body });
   }
   await send("PUT", urls.source(id), {
     repository: line("repository"),
@@ -212,8 +184,7 @@ function Plan({ id }: { id: string }) {
   useEffect(() => {
     scrollTo(0, document.body.scrollHeight);
   }, [data?.state]);
-  if (error && error.status !== 404)
-    return <Notice tone="warn" title={error.message} />;
+  if (error && error.status !== 404) return <Notice tone="warn" title={error.message} />;
   return data ? <SourceCard source={data} /> : null;
 }
 
@@ -229,12 +200,7 @@ function GitFields() {
         wide
         code
       />
-      <Input
-        name="branch"
-        label="Branch"
-        placeholder="The default branch"
-        code
-      />
+      <Input name="branch" label="Branch" placeholder="The default branch" code />
       <Input name="path" label="Path" placeholder="compose.yaml" code />
       <Input
         name="credentials"
@@ -270,23 +236,16 @@ export function NewProjectPage() {
     setPlanned(undefined);
   };
   return (
-    <Page
-      title="New project"
-      crumbs={[{ label: "Projects", href: href(["projects"]) }]}
-    >
-      <Card
-        tools={
-          <Tabs label="From" tabs={ORIGINS} value={origin} onChange={choose} />
-        }
-      >
+    <Page title="New project" crumbs={[{ label: "Projects", href: href(["projects"]) }]}>
+      <Card tools={<Tabs label="From" tabs={ORIGINS} value={origin} onChange={choose} />}>
         <form
           class="form"
           onInput={({ currentTarget }) => {
             setPlanned(undefined);
             setFilled(
-              [
-                ...currentTarget.querySelectorAll<HTMLInputElement>("[name]"),
-              ].some(({ value }) => value),
+              [...currentTarget.querySelectorAll<HTMLInputElement>("[name]")].some(
+                ({ value }) => value,
+              ),
             );
           }}
           onSubmit={(event) => {
@@ -327,10 +286,7 @@ export function NewProjectPage() {
             </Notice>
           )}
           <footer>
-            <button
-              class={`button ${planned ? "" : "primary"}`}
-              disabled={busy}
-            >
+            <button class={`button ${planned ? "" : "primary"}`} disabled={busy}>
               Show the plan
             </button>
           </footer>

@@ -1,13 +1,7 @@
 /** Dialogs and buttons that change something, and the messages that confirm it. */
 
 import { ComponentChildren } from "preact";
-import {
-  useContext,
-  useEffect,
-  useLayoutEffect,
-  useRef,
-  useState,
-} from "preact/hooks";
+import { useContext, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { refresh } from "../lib/events";
 import { HttpError, toError } from "../lib/http";
 import { fieldError } from "../lib/refusal";
@@ -40,10 +34,7 @@ export interface Action {
   verb: string;
   danger?: boolean;
   /** `input` returns the value of the input with that name, or "". A result replaces `done`. */
-  run: (
-    input: (name: string) => string,
-    force: boolean,
-  ) => Promise<string | void>;
+  run: (input: (name: string) => string, force: boolean) => Promise<string | void>;
   done: string;
   /** Explains an error that `force` overrides; returns undefined for any other. */
   forcible?: (error: HttpError) => string | undefined;
@@ -55,9 +46,7 @@ export function ask(action: Action): void {
 
 /** The browser's own check takes blanks for a value. */
 function checkFilled(form: HTMLFormElement): void {
-  const inputs = form.querySelectorAll<HTMLInputElement>(
-    "[required]:not([type=password])",
-  );
+  const inputs = form.querySelectorAll<HTMLInputElement>("[required]:not([type=password])");
   const blank = [...inputs].find(({ value }) => !value.trim());
   if (blank) throw fieldError(blank.dataset.field ?? blank.name, "is required");
 }
@@ -106,17 +95,11 @@ function Dialog({ action }: { action: Action }) {
         }}
       >
         <h2 id="dialog-title">{action.title}</h2>
-        <FieldErrors.Provider value={request.fieldErrors}>
-          {action.body}
-        </FieldErrors.Provider>
+        <FieldErrors.Provider value={request.fieldErrors}>{action.body}</FieldErrors.Provider>
         {consequences.map((text) => (
           <Notice key={text} tone="warn" title={text} />
         ))}
-        <Footer
-          {...{ ...action, request, obstacle }}
-          disabled={previewing}
-          onCancel={close}
-        />
+        <Footer {...{ ...action, request, obstacle }} disabled={previewing} onCancel={close} />
       </form>
     </dialog>
   );
@@ -127,10 +110,7 @@ function Dialog({ action }: { action: Action }) {
  * without that right, and disabled while its server does not answer.
  */
 export function Button(
-  props: Children & { needs?: Need; kind?: string } & (
-      | { onClick: () => void }
-      | { href: string }
-    ),
+  props: Children & { needs?: Need; kind?: string } & ({ onClick: () => void } | { href: string }),
 ) {
   const { doubt } = useContext(Sight);
   if (!useMay(props.needs)) return null;

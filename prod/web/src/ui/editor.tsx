@@ -18,30 +18,21 @@ export interface Draft<T> {
   error: (field: keyof T & string, part?: RegExp) => string | undefined;
 }
 
-type KeyOf<T, Value> = {
-  [K in keyof T]-?: Value extends T[K] ? K : never;
-}[keyof T] &
-  string;
+type KeyOf<T, Value> = { [K in keyof T]-?: Value extends T[K] ? K : never }[keyof T] & string;
 
 /** An input for a text or number at the top level of the definition. */
 export function DraftInput<T>(
-  props: InputProps & {
-    draft: Draft<T>;
-    field: KeyOf<T, string> | KeyOf<T, number>;
-  },
+  props: InputProps & { draft: Draft<T>; field: KeyOf<T, string> | KeyOf<T, number> },
 ) {
   const { draft, field } = props;
-  const parse = (text: string) =>
-    props.type === "number" ? Number(text) : text;
+  const parse = (text: string) => (props.type === "number" ? Number(text) : text);
   return (
     <Input
       {...props}
       initial={draft.value[field] as string | number | undefined}
       error={draft.error(field)}
       onChange={(text) =>
-        draft.change({
-          [field]: text === "" ? undefined : parse(text),
-        } as Partial<T>)
+        draft.change({ [field]: text === "" ? undefined : parse(text) } as Partial<T>)
       }
     />
   );
@@ -58,11 +49,7 @@ function parseObject(text: string): object {
   throw new Error("The definition must be a JSON object.");
 }
 
-function JsonText(props: {
-  text: string;
-  problems: Problem[];
-  onChange: (text: string) => void;
-}) {
+function JsonText(props: { text: string; problems: Problem[]; onChange: (text: string) => void }) {
   const area = useRef<HTMLTextAreaElement>(null);
   const show = (field: string) => {
     const at = props.text.indexOf(`"${field}"`);
@@ -109,9 +96,7 @@ export function Editor<T extends object>(props: {
 }) {
   const [value, setValue] = useState(props.initial);
   // Defined while the JSON is being edited.
-  const [text, setText] = useState(
-    props.form ? undefined : JSON.stringify(value, null, 2),
-  );
+  const [text, setText] = useState(props.form ? undefined : JSON.stringify(value, null, 2));
   const request = useRequest();
   const { form: element, error, setError } = request;
   const [opened] = useState(() => JSON.stringify(value, null, 2));
@@ -119,8 +104,7 @@ export function Editor<T extends object>(props: {
 
   const current = () => {
     // The definition cannot hold all that such a field shows.
-    const flaw =
-      element.current?.querySelector<HTMLElement>("[data-flaw]")?.dataset.flaw;
+    const flaw = element.current?.querySelector<HTMLElement>("[data-flaw]")?.dataset.flaw;
     if (flaw) throw new Error(flaw);
     return text === undefined ? value : (parseObject(text) as T);
   };
@@ -130,9 +114,7 @@ export function Editor<T extends object>(props: {
     try {
       const next = current();
       if (mode === "form" && !props.fitsForm(next)) {
-        throw new Error(
-          "The form cannot show this definition. Continue in JSON.",
-        );
+        throw new Error("The form cannot show this definition. Continue in JSON.");
       }
       setValue(next);
       setText(mode === "json" ? JSON.stringify(next, null, 2) : undefined);
@@ -146,13 +128,8 @@ export function Editor<T extends object>(props: {
     change: (fields) => setValue((last) => ({ ...last, ...fields })),
     error: (field, part) =>
       problems
-        .filter(
-          (problem) =>
-            problem.field === field && (!part || part.test(problem.path)),
-        )
-        .map(({ path, message }) =>
-          path === field ? message : `${path}: ${message}`,
-        )
+        .filter((problem) => problem.field === field && (!part || part.test(problem.path)))
+        .map(({ path, message }) => (path === field ? message : `${path}: ${message}`))
         .map((message) => inPageTerms(message))
         .join("; ") || undefined,
   };
@@ -163,20 +140,14 @@ export function Editor<T extends object>(props: {
   const mode = text === undefined ? "form" : "json";
   return (
     <Card
-      tools={
-        props.form && (
-          <Tabs label="Editor" tabs={modes} value={mode} onChange={switchTo} />
-        )
-      }
+      tools={props.form && <Tabs label="Editor" tabs={modes} value={mode} onChange={switchTo} />}
     >
       <form
         ref={element}
         class="form"
         onSubmit={(event) => {
           event.preventDefault();
-          void request.send(async () =>
-            props.save(current(), obstacle !== undefined),
-          );
+          void request.send(async () => props.save(current(), obstacle !== undefined));
         }}
       >
         {text === undefined ? (
@@ -188,9 +159,7 @@ export function Editor<T extends object>(props: {
           request={request}
           verb={props.verb}
           obstacle={obstacle}
-          isPlaced={({ field }) =>
-            text !== undefined || props.formFields.includes(field)
-          }
+          isPlaced={({ field }) => text !== undefined || props.formFields.includes(field)}
           onCancel={() => (location.hash = props.cancel)}
         />
       </form>
@@ -199,11 +168,7 @@ export function Editor<T extends object>(props: {
 }
 
 /** A part of a form that starts closed, unless it has content or an error. */
-export function Group(props: {
-  title: string;
-  open: boolean;
-  children: ComponentChildren;
-}) {
+export function Group(props: { title: string; open: boolean; children: ComponentChildren }) {
   const everOpen = useRef(false);
   everOpen.current ||= props.open;
   return (

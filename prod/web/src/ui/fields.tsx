@@ -22,9 +22,7 @@ interface ControlProps {
   "aria-describedby": string;
 }
 
-function Field(
-  props: Labelled & { children: (control: ControlProps) => ComponentChildren },
-) {
+function Field(props: Labelled & { children: (control: ControlProps) => ComponentChildren }) {
   const id = useId();
   const refused = useContext(FieldErrors)[props.name ?? ""];
   const error = props.error ?? refused;
@@ -58,9 +56,7 @@ export function Text({ value, lines, onChange, ...attributes }: TextProps) {
     spellcheck: false,
     value: value.replaceAll("\r\n", "\n"),
     onInput: (event: { currentTarget: { value: string } }) =>
-      onChange(
-        event.currentTarget.value.replaceAll("\n", lineBreak.current ?? "\n"),
-      ),
+      onChange(event.currentTarget.value.replaceAll("\n", lineBreak.current ?? "\n")),
   };
   return lines || lineBreak.current ? (
     <textarea {...(attributes as object)} {...shared} rows={lines ?? 3} />
@@ -85,33 +81,17 @@ export interface InputProps extends Labelled {
 
 export function Input(props: InputProps) {
   const [text, setText] = useState(String(props.initial ?? ""));
-  const { name, autocomplete, placeholder, required, readOnly, type, lines } =
-    props;
+  const { name, autocomplete, placeholder, required, readOnly, type, lines } = props;
   const onChange = (next: string) => {
     setText(next);
     props.onChange?.(next);
   };
-  const shared = {
-    name,
-    autocomplete,
-    placeholder,
-    required,
-    readOnly,
-    type,
-    lines,
-    onChange,
-  };
+  const shared = { name, autocomplete, placeholder, required, readOnly, type, lines, onChange };
   const limits = type === "number" && { min: 0, step: props.step ?? "any" };
   return (
     <Field {...props}>
       {(control) => (
-        <Text
-          {...control}
-          {...shared}
-          {...limits}
-          class={props.code ? "mono" : ""}
-          value={text}
-        />
+        <Text {...control} {...shared} {...limits} class={props.code ? "mono" : ""} value={text} />
       )}
     </Field>
   );

@@ -33,18 +33,11 @@ export function toneOf(state: string): Tone {
  * What a view can tell. With `doubt`, its data is missing or out of date. With `partial`, the
  * server leaves out what the user may not see. Status, Notice, Empty and Button follow it.
  */
-export const Sight = createContext<{ doubt?: HttpError; partial?: boolean }>(
-  {},
-);
+export const Sight = createContext<{ doubt?: HttpError; partial?: boolean }>({});
 
-export function Seen(
-  props: Children & { doubt?: HttpError; partial?: boolean },
-) {
+export function Seen(props: Children & { doubt?: HttpError; partial?: boolean }) {
   const outer = useContext(Sight);
-  const [doubt, partial] = [
-    outer.doubt ?? props.doubt,
-    props.partial ?? outer.partial,
-  ];
+  const [doubt, partial] = [outer.doubt ?? props.doubt, props.partial ?? outer.partial];
   const sight = useMemo(() => ({ doubt, partial }), [doubt, partial]);
   return <Sight.Provider value={sight}>{props.children}</Sight.Provider>;
 }
@@ -54,29 +47,19 @@ export function Filtered({ by, children }: Children & { by?: Need }) {
   const extent = useExtent(by);
   const { doubt } = useContext(Sight);
   if (!extent) return <Pending error={doubt} />;
-  if (extent !== "none")
-    return <Seen partial={extent === "some"}>{children}</Seen>;
+  if (extent !== "none") return <Seen partial={extent === "some"}>{children}</Seen>;
   return (
     <Card>
-      <Blank title={NOT_ALLOWED}>
-        An administrator can give you the right.
-      </Blank>
+      <Blank title={NOT_ALLOWED}>An administrator can give you the right.</Blank>
     </Card>
   );
 }
 
 const NOT_ALLOWED = "You are not allowed to see this";
 
-export function Status({
-  state,
-  tone = toneOf(state),
-}: {
-  state: string;
-  tone?: Tone;
-}) {
+export function Status({ state, tone = toneOf(state) }: { state: string; tone?: Tone }) {
   const text = format.sentence(state);
-  const mayHaveEnded =
-    (tone === "good" || tone === "busy") && !/^Succe/.test(text);
+  const mayHaveEnded = (tone === "good" || tone === "busy") && !/^Succe/.test(text);
   return useContext(Sight).doubt && mayHaveEnded ? (
     <span class="status idle" title={`Last known: ${text}`}>
       Unknown
@@ -93,8 +76,7 @@ let lastToast = 0;
 export function toast(text: string, tone: Tone = "good"): void {
   const id = ++lastToast;
   toasts.set([...toasts.value, { id, tone, text }]);
-  const remove = () =>
-    toasts.set(toasts.value.filter((other) => other.id !== id));
+  const remove = () => toasts.set(toasts.value.filter((other) => other.id !== id));
   setTimeout(remove, tone === "good" ? TOAST_MS : 3 * TOAST_MS);
 }
 
@@ -113,15 +95,8 @@ export function Time({ at }: { at: format.Moment }) {
   if (time === undefined) return <span class="muted">–</span>;
   const distance = format.duration(Math.abs(now - time));
   return (
-    <time
-      dateTime={new Date(time * 1000).toISOString()}
-      title={format.date(time)}
-    >
-      {Math.abs(now - time) < 1
-        ? "now"
-        : time < now
-          ? `${distance} ago`
-          : `in ${distance}`}
+    <time dateTime={new Date(time * 1000).toISOString()} title={format.date(time)}>
+      {Math.abs(now - time) < 1 ? "now" : time < now ? `${distance} ago` : `in ${distance}`}
     </time>
   );
 }
@@ -159,9 +134,7 @@ export function Page(
   );
 }
 
-export function Card(
-  props: Children & { title?: string; tools?: ComponentChildren },
-) {
+export function Card(props: Children & { title?: string; tools?: ComponentChildren }) {
   return (
     <section class="card" aria-label={props.title}>
       {(props.title ?? props.tools) && (
@@ -193,27 +166,14 @@ export function Facts({ items }: { items: [string, ComponentChildren][] }) {
 
 /** Returns undefined for an empty list, so that Facts leaves the entry out. */
 export function tags(texts: string[]): ComponentChildren {
-  return texts.length === 0
-    ? undefined
-    : texts.map((text) => <span class="tag">{text}</span>);
+  return texts.length === 0 ? undefined : texts.map((text) => <span class="tag">{text}</span>);
 }
 
-export function Notice(
-  props: Children & { tone: Tone; title: string; icon?: IconName },
-) {
-  const icon = {
-    good: "check",
-    warn: "alert",
-    bad: "alert",
-    busy: "info",
-    idle: "info",
-  } as const;
+export function Notice(props: Children & { tone: Tone; title: string; icon?: IconName }) {
+  const icon = { good: "check", warn: "alert", bad: "alert", busy: "info", idle: "info" } as const;
   if (useContext(Sight).doubt && props.tone === "good") return null;
   return (
-    <div
-      class={`notice ${props.tone}`}
-      role={props.tone === "bad" ? "alert" : undefined}
-    >
+    <div class={`notice ${props.tone}`} role={props.tone === "bad" ? "alert" : undefined}>
       <Icon name={props.icon ?? icon[props.tone]} />
       <div>
         <strong>{props.title}</strong>
@@ -238,11 +198,7 @@ export function Empty(props: Children & { title: string }) {
   const { doubt, partial } = useContext(Sight);
   if (doubt) return <Pending error={doubt} />;
   if (!partial) return <Blank {...props} kind="none" />;
-  return (
-    <Blank title="Your teams have nothing here">
-      You are not allowed to see the rest.
-    </Blank>
-  );
+  return <Blank title="Your teams have nothing here">You are not allowed to see the rest.</Blank>;
 }
 
 /** What to show instead of data that has not arrived. */
@@ -257,8 +213,7 @@ export function Pending({ error }: { error?: HttpError }) {
   const refused = error.status === 403 ? NOT_ALLOWED : "This cannot be shown";
   return (
     <Blank title={error.transient ? "Waiting for the server" : refused}>
-      {format.stopped(error.message)}{" "}
-      {error.transient && "This page keeps trying."}
+      {format.stopped(error.message)} {error.transient && "This page keeps trying."}
     </Blank>
   );
 }
@@ -278,10 +233,7 @@ export function Dated({ error, children }: Children & { error?: HttpError }) {
   );
 }
 
-export function When<T>(props: {
-  loaded: Loaded<T>;
-  children: (data: T) => ComponentChildren;
-}) {
+export function When<T>(props: { loaded: Loaded<T>; children: (data: T) => ComponentChildren }) {
   const { data, error } = props.loaded;
   if (data === undefined) return <Pending error={error} />;
   return <Dated error={error}>{props.children(data)}</Dated>;
@@ -305,20 +257,14 @@ export interface Segment {
   kind: string;
 }
 
-export function Meter(props: {
-  total: number;
-  segments: Segment[];
-  label: string;
-}) {
+export function Meter(props: { total: number; segments: Segment[]; label: string }) {
   return (
     <span class="meter" role="img" aria-label={props.label} title={props.label}>
       {props.segments.map(({ value, kind }) => (
         <span
           key={kind}
           class={kind}
-          style={{
-            width: `${props.total > 0 ? (100 * value) / props.total : 0}%`,
-          }}
+          style={{ width: `${props.total > 0 ? (100 * value) / props.total : 0}%` }}
         />
       ))}
     </span>
@@ -341,9 +287,7 @@ export function Tabs(props: {
           onClick={() => props.onChange(tab.value)}
         >
           {tab.label}
-          {tab.count !== undefined && (
-            <span class="count">{format.number(tab.count)}</span>
-          )}
+          {tab.count !== undefined && <span class="count">{format.number(tab.count)}</span>}
         </button>
       ))}
     </div>
@@ -358,11 +302,7 @@ export function Json({ value }: { value: unknown }) {
   );
 }
 
-export function Search(props: {
-  label: string;
-  value: string;
-  onChange: (text: string) => void;
-}) {
+export function Search(props: { label: string; value: string; onChange: (text: string) => void }) {
   return (
     <label class="search">
       <Icon name="search" />

@@ -8,9 +8,7 @@ import { inPageTerms, Problem, problemsOf } from "../lib/refusal";
 import { Notice, toast } from "./parts";
 
 /** The errors of a form's inputs, by their names. */
-export const FieldErrors = createContext<Record<string, string | undefined>>(
-  {},
-);
+export const FieldErrors = createContext<Record<string, string | undefined>>({});
 
 type Control = HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement;
 
@@ -19,14 +17,9 @@ const controlsOf = (form?: HTMLFormElement | null) => [
 ];
 
 /** A problem belongs to the input that is named like the last key of its path. */
-function inputOf(
-  { path }: Problem,
-  form?: HTMLFormElement | null,
-): string | undefined {
+function inputOf({ path }: Problem, form?: HTMLFormElement | null): string | undefined {
   const key = /(\w+)\W*$/.exec(path)?.[1];
-  return controlsOf(form).find(
-    ({ name, dataset }) => (dataset.field ?? name) === key,
-  )?.name;
+  return controlsOf(form).find(({ name, dataset }) => (dataset.field ?? name) === key)?.name;
 }
 
 export interface Request {
@@ -45,8 +38,7 @@ export function useRequest(): Request {
   const [error, setError] = useState<HttpError>();
   const [busy, setBusy] = useState(false);
   useEffect(
-    () =>
-      form.current?.querySelector<HTMLElement>("[aria-invalid=true]")?.focus(),
+    () => form.current?.querySelector<HTMLElement>("[aria-invalid=true]")?.focus(),
     [error],
   );
   const send = async (work: () => Promise<void>) => {
@@ -64,17 +56,14 @@ export function useRequest(): Request {
   const fieldErrors: Record<string, string> = {};
   for (const problem of error ? problemsOf(error) : []) {
     const name = inputOf(problem, form.current);
-    if (name)
-      fieldErrors[name] = inPageTerms(problem.message, labelsOf(form.current));
+    if (name) fieldErrors[name] = inPageTerms(problem.message, labelsOf(form.current));
   }
   return { form, error, setError, busy, fieldErrors, send };
 }
 
 function labelsOf(form?: HTMLFormElement | null): Record<string, string> {
   const label = ({ labels }: Control) => labels?.[0]?.textContent?.trim() ?? "";
-  return Object.fromEntries(
-    controlsOf(form).map((control) => [control.name, label(control)]),
-  );
+  return Object.fromEntries(controlsOf(form).map((control) => [control.name, label(control)]));
 }
 
 /** The refusal with its causes as one text, for a place without fields. */
@@ -96,17 +85,11 @@ export function Refusal(props: {
 }) {
   const { error, form } = props;
   if (!error) return null;
-  const say = (text: string) =>
-    inPageTerms(text, { ...labelsOf(form), ...props.controls });
+  const say = (text: string) => inPageTerms(text, { ...labelsOf(form), ...props.controls });
   const problems = problemsOf(error);
-  const others = problems.filter(
-    (each) => !inputOf(each, form) && !props.isPlaced?.(each),
-  );
+  const others = problems.filter((each) => !inputOf(each, form) && !props.isPlaced?.(each));
   const [whole] = others.filter(({ path }) => path === "/");
-  const title =
-    problems.length > 0
-      ? (whole?.message ?? "This is not valid")
-      : error.message;
+  const title = problems.length > 0 ? (whole?.message ?? "This is not valid") : error.message;
   return (
     <Notice tone="bad" title={say(title)}>
       {others.length < problems.length && <p>Correct what is marked.</p>}
@@ -136,26 +119,18 @@ export function Footer(props: {
   const [tried, setTried] = useState(false);
   const late = tried && request.busy;
   const verb = obstacle ? `${props.verb} anyway` : props.verb;
-  const cancel = () =>
-    request.busy && !tried ? setTried(true) : props.onCancel();
+  const cancel = () => (request.busy && !tried ? setTried(true) : props.onCancel());
   useEffect(() => setTried(false), [request.busy]);
   return (
     <>
       {late ? (
-        <Notice
-          tone="warn"
-          title="The request was sent, and cannot be taken back"
-        >
+        <Notice tone="warn" title="The request was sent, and cannot be taken back">
           <p>If you close this, a message tells you the outcome.</p>
         </Notice>
       ) : obstacle ? (
         <Notice tone="warn" title={inPageTerms(obstacle, { force: verb })} />
       ) : (
-        <Refusal
-          error={request.error}
-          form={request.form.current}
-          isPlaced={props.isPlaced}
-        />
+        <Refusal error={request.error} form={request.form.current} isPlaced={props.isPlaced} />
       )}
       <footer>
         <button type="button" class="button cancel" onClick={cancel}>

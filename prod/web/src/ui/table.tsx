@@ -1,13 +1,7 @@
 /** Tables that sort and filter, keep their state in the URL, and render only the visible rows. */
 
 import { ComponentChildren, RefObject } from "preact";
-import {
-  useEffect,
-  useLayoutEffect,
-  useMemo,
-  useRef,
-  useState,
-} from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import * as format from "../lib/format";
 import { hostAddress } from "../lib/hosts";
 import { HttpError, Params, withQuery } from "../lib/http";
@@ -52,22 +46,11 @@ const BLOCK_ROWS = 50;
 function useTableState<Row>(props: TableProps<Row>) {
   const [search, setSearch] = useParam(`${props.prefix ?? ""}q`);
   const [asked, setSort] = useParam(`${props.prefix ?? ""}sort`, props.sort);
-  const known = props.columns.some(
-    (column) => column.key === asked.replace(/^-/, ""),
-  );
+  const known = props.columns.some((column) => column.key === asked.replace(/^-/, ""));
   const [top, setTop] = useState(0);
   const first = Math.max(0, top - OVERSCAN_ROWS);
-  const count =
-    (props.maxRows ?? Math.ceil(screen.height / ROW_PX)) + 2 * OVERSCAN_ROWS;
-  return {
-    search,
-    setSearch,
-    sort: known ? asked : props.sort,
-    setSort,
-    first,
-    count,
-    setTop,
-  };
+  const count = (props.maxRows ?? Math.ceil(screen.height / ROW_PX)) + 2 * OVERSCAN_ROWS;
+  return { search, setSearch, sort: known ? asked : props.sort, setSort, first, count, setTop };
 }
 
 type TableState = ReturnType<typeof useTableState>;
@@ -85,19 +68,13 @@ function valueOf<Row>(column: Column<Row>, row: Row): string | number {
  * The columns that fit into `element`, and their widths. A column is sized for the longest text
  * that it has held, so that scrolling does not move it back and forth.
  */
-function useFit<Row>(
-  columns: Column<Row>[],
-  rows: Row[],
-  element: RefObject<HTMLElement>,
-) {
+function useFit<Row>(columns: Column<Row>[], rows: Row[], element: RefObject<HTMLElement>) {
   const [available, setAvailable] = useState(0);
   useLayoutEffect(() => {
     const measured = element.current;
     if (!measured) return;
     setAvailable(measured.clientWidth);
-    const observer = new ResizeObserver(() =>
-      setAvailable(measured.clientWidth),
-    );
+    const observer = new ResizeObserver(() => setAvailable(measured.clientWidth));
     observer.observe(measured);
     return () => observer.disconnect();
   }, [element]);
@@ -106,46 +83,27 @@ function useFit<Row>(
     if (column.width) return 0;
     const text = rows
       .map((row) => String(valueOf(column, row)))
-      .reduce(
-        (a, b) => (b.length > a.length ? b : a),
-        longest.get(column.key) ?? column.title,
-      );
+      .reduce((a, b) => (b.length > a.length ? b : a), longest.get(column.key) ?? column.title);
     longest.set(column.key, text);
     return widthOf(text);
   });
   const all = fitColumns(columns, texts, available);
   const mask = all.map((width) => (width > 0 ? "x" : "-")).join("");
-  const shown = useMemo(
-    () => columns.filter((_, index) => mask[index] === "x"),
-    [columns, mask],
-  );
+  const shown = useMemo(() => columns.filter((_, index) => mask[index] === "x"), [columns, mask]);
   return { shown, widths: all.filter((width) => width > 0) };
 }
 
-function Heading<Row>(props: {
-  column: Column<Row>;
-  width?: number;
-  state: TableState;
-}) {
+function Heading<Row>(props: { column: Column<Row>; width?: number; state: TableState }) {
   const { column, width, state } = props;
   const { key, numeric } = column;
   const order = { [key]: "ascending", [`-${key}`]: "descending" } as const;
   const [preferred, other] = numeric ? [`-${key}`, key] : [key, `-${key}`];
   return (
-    <th
-      scope="col"
-      class={classOf(column)}
-      style={{ width }}
-      aria-sort={order[state.sort]}
-    >
+    <th scope="col" class={classOf(column)} style={{ width }} aria-sort={order[state.sort]}>
       {column.unsortable ? (
         column.title
       ) : (
-        <button
-          onClick={() =>
-            state.setSort(state.sort === preferred ? other : preferred)
-          }
-        >
+        <button onClick={() => state.setSort(state.sort === preferred ? other : preferred)}>
           {column.title}
         </button>
       )}
@@ -154,28 +112,16 @@ function Heading<Row>(props: {
 }
 
 function Spacer({ rows }: { rows: number }) {
-  return rows > 0 ? (
-    <tr aria-hidden="true" style={{ height: rows * ROW_PX }} />
-  ) : null;
+  return rows > 0 ? <tr aria-hidden="true" style={{ height: rows * ROW_PX }} /> : null;
 }
 
 /** Memoized, so that scrolling renders only the rows that come into view. */
-function Line<Row>({
-  index,
-  row,
-  columns,
-}: {
-  index: number;
-  row?: Row;
-  columns: Column<Row>[];
-}) {
+function Line<Row>({ index, row, columns }: { index: number; row?: Row; columns: Column<Row>[] }) {
   return useMemo(
     () => (
       <tr aria-rowindex={index + 2}>
         {columns.map((column) => (
-          <td class={classOf(column)}>
-            {row ? column.cell(row) : <span class="skeleton" />}
-          </td>
+          <td class={classOf(column)}>{row ? column.cell(row) : <span class="skeleton" />}</td>
         ))}
       </tr>
     ),
@@ -190,9 +136,7 @@ interface Rows<Row> {
   rows: Row[];
 }
 
-function Grid<Row>(
-  props: TableProps<Row> & { state: TableState; page: Rows<Row>; view: string },
-) {
+function Grid<Row>(props: TableProps<Row> & { state: TableState; page: Rows<Row>; view: string }) {
   const { state, page, view } = props;
   const scroller = useRef<HTMLDivElement>(null);
   const { setTop } = state;
@@ -202,20 +146,12 @@ function Grid<Row>(
   }, [view, setTop]);
   const first = Math.min(state.first, page.total);
   const end = Math.min(first + state.count, page.total);
-  const visible = page.rows.slice(
-    Math.max(0, first - page.offset),
-    Math.max(0, end - page.offset),
-  );
+  const visible = page.rows.slice(Math.max(0, first - page.offset), Math.max(0, end - page.offset));
   const { shown: columns, widths } = useFit(props.columns, visible, scroller);
   const body = [];
   for (let index = first; index < end; index++) {
     body.push(
-      <Line
-        key={index}
-        index={index}
-        row={page.rows[index - page.offset]}
-        columns={columns}
-      />,
+      <Line key={index} index={index} row={page.rows[index - page.offset]} columns={columns} />,
     );
   }
   return (
@@ -224,20 +160,13 @@ function Grid<Row>(
       class="scroller"
       tabIndex={0}
       style={{ maxHeight: props.maxRows && (props.maxRows + 1) * ROW_PX }}
-      onScroll={(event) =>
-        setTop(Math.floor(event.currentTarget.scrollTop / ROW_PX))
-      }
+      onScroll={(event) => setTop(Math.floor(event.currentTarget.scrollTop / ROW_PX))}
     >
       <table aria-label={props.title} aria-rowcount={page.total + 1}>
         <thead>
           <tr>
             {columns.map((column, index) => (
-              <Heading
-                key={column.key}
-                column={column}
-                width={widths[index]}
-                state={state}
-              />
+              <Heading key={column.key} column={column} width={widths[index]} state={state} />
             ))}
           </tr>
         </thead>
@@ -266,10 +195,7 @@ function Frame<Row>(
   const { state, page } = props;
   const noun = props.title.toLowerCase().slice(0, -1);
   const count =
-    page &&
-    (props.titled
-      ? format.number(page.total)
-      : format.plural(page.total, noun));
+    page && (props.titled ? format.number(page.total) : format.plural(page.total, noun));
   const tools = (
     <>
       {props.tabs ?? <span class="count">{count}</span>}
@@ -285,15 +211,9 @@ function Frame<Row>(
       {page ? (
         <Dated error={props.error}>
           {page.total > 0 ? (
-            <Grid
-              {...props}
-              page={page}
-              view={`${state.search} ${state.sort} ${props.tab}`}
-            />
+            <Grid {...props} page={page} view={`${state.search} ${state.sort} ${props.tab}`} />
           ) : state.search || props.hasOthers ? (
-            <Blank title="Nothing matches">
-              Change the filter to see other rows.
-            </Blank>
+            <Blank title="Nothing matches">Change the filter to see other rows.</Blank>
           ) : (
             props.empty
           )}
@@ -307,17 +227,10 @@ function Frame<Row>(
 
 const collator = new Intl.Collator("en", { numeric: true });
 
-function select<Row>(
-  rows: Row[],
-  columns: Column<Row>[],
-  search: string,
-  sort: string,
-): Row[] {
+function select<Row>(rows: Row[], columns: Column<Row>[], search: string, sort: string): Row[] {
   const words = search.toLowerCase().split(" ").filter(Boolean);
   const matches = rows.filter((row) => {
-    const text = words.length
-      ? columns.map((column) => valueOf(column, row)).join("\n")
-      : "";
+    const text = words.length ? columns.map((column) => valueOf(column, row)).join("\n") : "";
     return words.every((word) => text.toLowerCase().includes(word));
   });
   const column = columns.find(({ key }) => key === sort.replace(/^-/, ""));
@@ -331,9 +244,7 @@ function select<Row>(
 }
 
 /** A table whose rows are all in the browser. */
-export function LocalTable<Row>(
-  props: TableProps<Row> & { loaded: Loaded<Row[]> },
-) {
+export function LocalTable<Row>(props: TableProps<Row> & { loaded: Loaded<Row[]> }) {
   const state = useTableState(props);
   const { data, error } = props.loaded;
   const rows = useMemo(
@@ -350,9 +261,7 @@ export interface RemotePage<Row> extends Rows<Row> {
 
 /** The master's tables have a host's address, and "shop_web" in the task IDs of "/shop/web". */
 function storedWord(word: string): string {
-  return word.startsWith("/")
-    ? word.slice(1).replaceAll("/", "_")
-    : hostAddress(word);
+  return word.startsWith("/") ? word.slice(1).replaceAll("/", "_") : hostAddress(word);
 }
 
 /** A table that the master filters, sorts and pages. */
@@ -386,9 +295,7 @@ export function RemoteTable<Row>(
       label={`Show ${props.title.toLowerCase()}`}
       value={tab}
       onChange={setTab}
-      tabs={[
-        ...new Set(["all", ...facet.always, ...Object.keys(counts), tab]),
-      ].map((value) => ({
+      tabs={[...new Set(["all", ...facet.always, ...Object.keys(counts), tab])].map((value) => ({
         value,
         label: format.sentence(value),
         count: data && (value === "all" ? all : (counts[value] ?? 0)),
