@@ -1,5 +1,9 @@
 #include "prod/containers/tools/archives.h"
 
+#include <unistd.h>
+
+#include <algorithm>
+#include <climits>
 #include <clocale>
 #include <cstring>
 #include <utility>
@@ -21,6 +25,36 @@ std::string Relative(const char* name) {
   while (absl::ConsumePrefix(&path, "/") || absl::ConsumePrefix(&path, "./")) {
   }
   return std::string(path == "." ? "" : path);
+}
+
+// libarchive composes the Unicode of a zip's UTF-8 names under every option.
+// Their bytes are in the entry's local header, which it has just read up to
+// `end`, together with the target of a link.
+void RestoreZipNames(int fd, int64_t end, archive_entry* entry) {
+  enum { kFlags = 6, kMethod = 8, kNameSize = 26, kExtraSize = 28, kName = 30 };
+  constexpr size_t kUtf8Flag = 1 << 11;
+  std::string bytes(std::min<int64_t>(end, 3 * PATH_MAX), '\0');
+  // A pipe cannot be read again, so its names stay composed.
+  if (pread(fd, bytes.data(), bytes.size(), end - std::ssize(bytes)) !=
+      std::ssize(bytes))
+    return;
+  bytes.erase(0, bytes.rfind("PK\3\4"));
+  if (bytes.size() < kName) return;
+  const auto number = [&bytes](size_t at) -> size_t {
+    return static_cast<uint8_t>(bytes[at]) | static_cast<uint8_t>(bytes[at + 1])
+                                                 << 8;
+  };
+  const size_t data = kName + number(kNameSize) + number(kExtraSize);
+  const bool is_link = archive_entry_filetype(entry) == AE_IFLNK;
+  if ((number(kFlags) & kUtf8Flag) == 0 ||
+      (is_link ? data > bytes.size() : data != bytes.size()))
+    return;
+  const std::string name = bytes.substr(kName, number(kNameSize));
+  // libarchive has replaced the separators of Windows.
+  if (name.find('\\') == name.npos)
+    archive_entry_copy_pathname(entry, name.c_str());
+  if (is_link && number(kMethod) == 0)
+    archive_entry_copy_symlink(entry, bytes.c_str() + data);
 }
 
 }  // namespace
@@ -51,6 +85,7 @@ absl::StatusOr<ArchiveReader> ArchiveReader::Open(int fd, Format format) {
   const bool is_zip =
       archive_read_format_capabilities(handle) != ARCHIVE_READ_FORMAT_CAPS_NONE;
   setlocale(LC_CTYPE, is_zip ? "C.UTF-8" : "C");
+  if (is_zip && !reader.compressed()) reader.zip_fd_ = fd;
   return reader;
 }
 
@@ -70,6 +105,8 @@ absl::StatusOr<archive_entry*> ArchiveReader::Next() {
       (result != ARCHIVE_WARN || archive_entry_pathname(entry) == nullptr)) {
     return ArchiveError(get(), "cannot read the archive");
   }
+  if (zip_fd_ >= 0)
+    RestoreZipNames(zip_fd_, archive_filter_bytes(get(), 0), entry);
   archive_entry_copy_pathname(entry,
                               Relative(archive_entry_pathname(entry)).c_str());
   if (const char* target = archive_entry_hardlink(entry)) {

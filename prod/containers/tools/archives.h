@@ -25,7 +25,7 @@ class ArchiveReader {
   };
 
   // Reads from `fd`, which may be compressed with gzip, bzip2, xz or zstd.
-  // Changes the process's locale, so that the names in a tar keep their bytes.
+  // Changes the process's locale, so that names keep their bytes.
   static absl::StatusOr<ArchiveReader> Open(int fd, Format format);
 
   // Null at the end. Leading slashes and "./" are removed from the entry's
@@ -44,6 +44,7 @@ class ArchiveReader {
  private:
   ArchiveReader() = default;
 
+  int zip_fd_ = -1;  // Only for a zip that is not compressed as a whole.
   bool may_lack_padding_ = false;
   bool ended_ = false;
 

@@ -45,12 +45,18 @@ TEST(ArchiveReader, NamesInATarKeepTheirBytes) {
   }
 }
 
-TEST(ArchiveReader, ReadsTheUnicodeNamesOfAZip) {
-  const int file = ArchiveWith(ARCHIVE_FORMAT_ZIP, "caf\u00e9", nullptr);
-  setlocale(LC_CTYPE, "C");
-  ArchiveReader reader = ArchiveReader::Open(file, Format::kTarOrZip).value();
-  EXPECT_STREQ(archive_entry_pathname(reader.Next().value()), "caf\u00e9");
-  close(file);
+TEST(ArchiveReader, NamesInAZipKeepTheirBytes) {
+  for (const char* name : {"cafe\u0301", "caf\u00e9", "\u1112\u1161\u11ab"}) {
+    for (const char* target : {name, static_cast<const char*>(nullptr)}) {
+      const int file = ArchiveWith(ARCHIVE_FORMAT_ZIP, name, target);
+      setlocale(LC_CTYPE, "C");
+      auto reader = ArchiveReader::Open(file, Format::kTarOrZip).value();
+      archive_entry* const entry = reader.Next().value();
+      EXPECT_STREQ(archive_entry_pathname(entry), name);
+      EXPECT_STREQ(archive_entry_symlink(entry), target);
+      close(file);
+    }
+  }
 }
 
 }  // namespace
