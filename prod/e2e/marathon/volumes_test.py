@@ -170,6 +170,9 @@ class VolumesTest(fixture.MarathonTest):
             await_true("it dies", lambda: not process.running())
         shutil.rmtree(work)
         backup.rename(work)
+        # An agent that has seen the change would have Marathon report its loss.
+        for seen in self.cluster.folder.glob("agent*/work/meta/seen_changes"):
+            seen.unlink()
         self.cluster.start_master(0)
         self.cluster.await_leader()
         marathon.launch(self.cluster.bin, self.cluster.layout.url)
