@@ -152,6 +152,7 @@ marathon::MarathonOptions MarathonOptionsOf(const Plan& plan,
   options.engine.max_file_bytes = kSmallFileBytes;
   if (plan.at("steps") != 0 && plan.at("master-hosts") != 0)
     options.engine.port_beside_balancers = 8080;
+  if (plan.at("steps") != 0) options.engine.shared_paths = {"/mnt/shared"};
   if (plan.at("steps-expiry") != 0)
     options.engine.volume_retention = kShortRetention;
   options.engine.principal = "marathon";
@@ -276,14 +277,12 @@ void AddHeldSecretsDirectory(AgentNode& agent) {
 }
 
 Product::Product(World& world, const Plan& plan)
-    : cluster(world, ClusterOptionsOf(plan)),
-      marathon_factory(marathon::NewFactory(MarathonOptionsOf(plan, acme))),
-      marathon(world, cluster,
-               {.name = "Marathon",
-                .store = StoreOf(plan),
-                .instances = ServersOf(plan),
-                .configure = ConfigureFramework},
-               marathon_factory),
+    : Testbed(world, ClusterOptionsOf(plan),
+              {.name = "Marathon",
+               .store = StoreOf(plan),
+               .instances = ServersOf(plan),
+               .configure = ConfigureFramework},
+              marathon::NewFactory(MarathonOptionsOf(plan, acme))),
       chronos(world, cluster,
               {.name = "Chronos",
                .store = StoreOf(plan),
