@@ -232,7 +232,8 @@ void FollowAdviceOnSecrets(AdvisedUser& u) {
   u.Follows(Remedy::kSetMissingSecret, u.Does(deploy + " --dry-run --force"));
   u.Does(deploy, "succeeded");
   u.Follows(Remedy::kReturnToEarlierSecret, u.Does("secret set c/key"));
-  u.Follows(Remedy::kUndeleteSecret, u.Does("secret delete c/key"));
+  u.Fails("secret delete c/key", "is used by /c/db");
+  u.Follows(Remedy::kUndeleteSecret, u.Does("secret delete --force c/key"));
   u.Does("restart c", "succeeded");
 }
 
@@ -667,7 +668,8 @@ SCENARIO(Remedies, APurgeOfASecretNeedsEveryFramework) {
           .status()
           .message(),
       "marathon does not answer"));
-  u.Does("secret delete c/key");
+  u.Fails("secret delete c/key", "may be in use");
+  u.Does("secret delete --force c/key");
   u.Does("secret restore c/key");
   u.Does("secret delete --purge --force c/leaked");
 }

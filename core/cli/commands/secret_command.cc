@@ -51,7 +51,7 @@ example: mesos secret delete shop/password
 Withholds a value from new instances at once. 'mesos secret restore' undoes it.
 
   --purge      destroys the value, and all earlier ones
-  --force      does not check whether a service, a job or a backup needs it
+  --force      deletes it even if a service, a job or a backup may need it
 
 usage: mesos secret restore SCOPE/SECRET [VERSION]
 example: mesos secret restore shop/password
@@ -174,42 +174,44 @@ void ListSecrets(Session& session, absl::string_view scope, bool deleted) {
                table.Lines());
 }
 
-// The absence of a secret shows only at a launch. Returns a warning if it is in
-// use, and fails if its value could then be lost. The master checks that again.
-std::string CheckUseOfSecret(Session& session, const std::string& name,
-                             bool purge) {
+// The absence of a secret shows only at a launch, so this fails if it is in
+// use, or may be. The master checks that again.
+void CheckUseOfSecret(Session& session, const std::string& name) {
   // The master refuses that deletion, and knows the cause.
   if (std::ranges::count(FetchSecrets(session, /*deleted=*/false), name,
                          &client::Secret::name) == 0)
-    return "";
+    return;
   const auto [users, is_complete] = FindUsersOfSecret(session, name);
-  if (purge && users.empty() && !is_complete)
+  if (!users.empty()) {
+    session.Because({client::kInUseCode})
+        .Fail(absl::StrCat(name, " is used by ",
+                           Printable(absl::StrJoin(users, ", ")),
+                           ", whose next start would fail; remove it from "
+                           "there first, or add --force"));
+  }
+  if (!is_complete) {
     session.Because({client::kUnavailableCode})
         .Fail(name + " may be in use; try again, or add --force");
-  if (users.empty()) return "";
-  const std::string use =
-      absl::StrCat(name, " is used by ", Printable(absl::StrJoin(users, ", ")),
-                   ", whose next start");
-  if (purge) {
-    session.Because({client::kInUseCode})
-        .Fail(use + " would fail; remove it from there first, or add --force");
   }
-  return absl::StrCat("warning: ", use, " will fail; for up to a week, ",
-                      problems::Advice(problems::Remedy::kUndeleteSecret, name),
-                      " brings it back");
 }
 
 void DeleteSecret(Session& session, const std::string& name, bool purge,
                   bool force) {
-  const std::string warning =
-      force ? "" : CheckUseOfSecret(session, name, purge);
-  session.Show(session.Check(session.MasterJson(
-                   {.method = "DELETE",
-                    .target = absl::StrCat(
-                        "/secrets/", name, purge ? "?purge=true" : "",
-                        purge && !force ? "&unless_used=true" : "")})),
-               {"deleted " + name});
-  if (!warning.empty()) session.Note(warning);
+  if (!force) CheckUseOfSecret(session, name);
+  std::vector<std::string> query;
+  if (purge) query.emplace_back("purge=true");
+  if (!force) query.emplace_back("unless_used=true");
+  session.Show(
+      session.Check(session.MasterJson(
+          {.method = "DELETE",
+           .target = absl::StrCat("/secrets/", name, query.empty() ? "" : "?",
+                                  absl::StrJoin(query, "&"))})),
+      {"deleted " + name});
+  if (!force || purge) return;
+  session.Note(
+      absl::StrCat("nothing that needs it can start; for up to a week, ",
+                   problems::Advice(problems::Remedy::kUndeleteSecret, name),
+                   " brings it back"));
 }
 
 void ChangeKeptValues(Session& session, const std::vector<std::string>& words) {

@@ -131,8 +131,10 @@ class SecretsTest(SecuredClusterTest):
         self.check_that_a_deletion_can_be_undone(name)
 
     def check_that_a_deletion_can_be_undone(self, name):
-        done = self.mesos.run("secret delete", name)
-        self.assertRegex(done.stderr, "is used by /blog/web,.*secret restore")
+        self.assertIn("is used by /blog/web,",
+                      self.mesos("secret delete", name, status=1))
+        done = self.mesos.run("secret delete --force", name)
+        self.assertIn("secret restore", done.stderr)
         self.assertNotIn(name, self.mesos("secret", "list"))
         deleted = ("secret", "list", "--deleted")
         self.assertIn(name, self.mesos(*deleted))
