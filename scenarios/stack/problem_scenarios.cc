@@ -79,6 +79,20 @@ SCENARIO(Problems, ADeadHostIsOneMessageAndItsReturnAnother) {
              site.Answers("status", 0, "problems   none"));
 }
 
+SCENARIO(Problems, ADrainedHostThatIsSwitchedOffIsOnlyAWarning) {
+  WatchedSite site(world);
+  REQUIRE_NOW(site.stack.mesos.Run("drain " + site.agent.ip()).status.ok());
+  site.stack.faults.PowerOff(site.agent, 1h);
+  // The master first suspects the agent, and later marks it as unreachable.
+  for (const auto time : {30s, 180s}) {
+    world.RunFor(time);
+    const std::string listed =
+        site.stack.mesos.Master({.target = "/ui/problems"}).value_or("");
+    EXPECT_NOW(absl::StrContains(listed, "host_drained"));
+    EXPECT_NOW(!absl::StrContains(listed, "critical"));
+  }
+}
+
 SCENARIO(Problems, MessagesOutliveTheLeaderAndAnOutageOfTheWebhook) {
   WatchedSite site(world);
   site.webhook.refuses = true;

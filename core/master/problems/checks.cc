@@ -62,20 +62,34 @@ bool Answers(const Agent& agent) {
   return agent.connected() && !agent.suspected && agent.missed_pings == 0;
 }
 
+bool IsDrained(const registry::RegistryState& state, const std::string& id) {
+  const auto entry = state.deactivations().find(id);
+  return entry != state.deactivations().end() &&
+         entry->second.drain_info().state() == mesos::v1::DRAINED;
+}
+
 // `name` is empty for an unreachable agent that has not joined with a token.
-Problem HostDown(const std::string& agent_id, const std::string& name,
+// A host is drained so that it can be switched off, so that is only a warning.
+Problem HostDown(const registry::RegistryState& state,
+                 const std::string& agent_id, const std::string& name,
                  bool joined, io::Duration grace) {
   const std::string& shown = name.empty() ? agent_id : name;
+  const bool is_drained = IsDrained(state, agent_id);
   Problem problem = AboutHost(
-      problems::kHostDown, shown,
+      is_drained ? problems::kHostDrained : problems::kHostDown, shown,
       absl::StrCat(name.empty() ? "agent " : "the agent on ", shown,
-                   " does not answer"),
+                   is_drained ? " is drained, and switched off or silent"
+                              : " does not answer"),
       absl::StrCat(
-          "start the host and its mesos-agent; if it is lost, restore any "
+          is_drained
+              ? "after its maintenance, start the host and reactivate it; only "
+                "if it will never return, restore any "
+              : "start the host and its mesos-agent; if it is lost, restore "
+                "any ",
           "volumes that it has, and run ",
           joined ? problems::Advice(problems::Remedy::kRemoveDeadHost, name)
                  : problems::Advice(problems::Remedy::kGiveUpAgent, agent_id)));
-  problem.severity = kCritical;
+  problem.severity = is_drained ? kWarning : kCritical;
   problem.grace = grace;
   if (!joined) problem.part = agent_id;
   return problem;
@@ -97,9 +111,9 @@ void AddDeadHosts(Context& context, const std::vector<problems::Entry>& known,
                        io::Duration grace) {
     const auto host = joined.find(id);
     if (host == joined.end())
-      return out.push_back(HostDown(id, hostname, false, grace));
+      return out.push_back(HostDown(state, id, hostname, false, grace));
     if (!alive.contains(host->second))
-      out.push_back(HostDown(id, host->second, true, grace));
+      out.push_back(HostDown(state, id, host->second, true, grace));
   };
   for (const auto& [id, agent] : context.cluster.agents()) {
     if (Answers(*agent)) continue;
@@ -113,7 +127,7 @@ void AddDeadHosts(Context& context, const std::vector<problems::Entry>& known,
   std::map<std::string, std::string> names;
   for (const problems::Entry& each : known) {
     const std::string id = each.id().substr(each.id().rfind(':') + 1);
-    if (each.kind() == problems::kHostDown && each.host() != id)
+    if (problems::IsSilentHost(each.kind()) && each.host() != id)
       names[id] = each.host();
   }
   for (const auto& [id, agent] : state.unreachable()) add(id, names[id], {});
@@ -134,7 +148,7 @@ void AddHostsWithoutAgent(Context& context, ProblemList& out) {
         in_maintenance.contains(host.ip()) ||
         context.clock().WallNow() < joined + std::chrono::weeks(2))
       continue;
-    out.push_back(HostDown("", name, true, std::chrono::minutes(1)));
+    out.push_back(HostDown(state, "", name, true, std::chrono::minutes(1)));
   }
 }
 
@@ -194,7 +208,7 @@ void KeepReportsOfDeadHosts(const std::vector<problems::Entry>& known,
                                                   "certificate_expiring"};
   std::set<std::string> dead;
   for (const Problem& each : out) {
-    if (each.kind == problems::kHostDown) dead.insert(each.host);
+    if (problems::IsSilentHost(each.kind)) dead.insert(each.host);
   }
   for (const problems::Entry& each : known) {
     if (!dead.contains(each.host()) || !each.source().empty() ||

@@ -61,11 +61,11 @@ void Tracker::FindCauses(io::Instant now) {
   // A host that has just returned still explains what has yet to recover.
   std::map<std::string, std::string> dead;
   for (const auto& [id, each] : tracked_) {
-    if (each.entry.kind() == kHostDown && each.listed_at)
+    if (IsSilentHost(each.entry.kind()) && each.listed_at)
       dead[each.entry.host()] = id;
   }
   for (auto& [id, each] : tracked_) {
-    if (!each.present || each.entry.kind() == kHostDown) continue;
+    if (!each.present || IsSilentHost(each.entry.kind())) continue;
     const auto cause = dead.find(each.entry.host());
     each.entry.set_cause(cause == dead.end() ? "" : cause->second);
     // A warning that a dead host explains is never worth a message of its own.

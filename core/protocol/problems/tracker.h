@@ -24,6 +24,12 @@
 namespace quorate::problems {
 
 inline constexpr char kHostDown[] = "host_down";
+inline constexpr char kHostDrained[] = "host_drained";
+
+// Whether the problem is that of a host that does not answer.
+inline bool IsSilentHost(const std::string& kind) {
+  return kind == kHostDown || kind == kHostDrained;
+}
 
 // Stands for one reporter of a source among the silent ones.
 inline std::string ReporterKey(const std::string& source,
