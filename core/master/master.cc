@@ -481,6 +481,7 @@ class Master::Core final : public Leadership::Listener {
     components_->context.security = &security_;
     AddTicketRoutes(components_->endpoints, components_->context, teams_);
     ui::AddTerminalRoutes(components_->endpoints, components_->context, teams_);
+    components_->ui.SetTeams(teams_);
     components_->context.keyring = &keyring_;
     components_->context.accounts = &accounts_;
     components_->account_routes.emplace(
@@ -488,6 +489,8 @@ class Master::Core final : public Leadership::Listener {
         registry_accounts_);
     components_->gate.begin_user_request =
         std::bind_front(&log::LogNode::BeginUserRequest, &leadership_.log());
+    components_->gate.write_obstacle =
+        std::bind_front(&Leadership::WriteObstacle, &leadership_);
     components_->endpoints.SetGate(&components_->gate);
     components_->endpoints.SetUiProxy(&proxy_);
     components_->v0_gateway.emplace(environment_, options_.v0,

@@ -172,6 +172,11 @@ Refusal AgentGate::CheckRoute(const RouteRule& rule, Request& request,
       call.mutable_read_file()->set_path(path->second);
     }
     intent = OperatorIntent(inventory_, *FindCallRule(*rule.call), call);
+    if (ticket && ticket->granted &&
+        ticket->purpose == auth::Ticket::Purpose::kLogs &&
+        call.read_file().path() == ticket->container &&
+        absl::StartsWith(rule.path, "/files/"))
+      intent.needs.clear();
   }
   if (intent.changes && !request.query.empty()) {
     intent.details["query"] =

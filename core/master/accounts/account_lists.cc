@@ -7,6 +7,7 @@
 #include "core/base/json/copy.h"
 #include "core/master/accounts/registry_accounts.h"
 #include "core/master/state/events.h"
+#include "core/security/auth/acls.h"
 #include "core/security/rights/accounts/merge.h"
 #include "core/security/rights/rules.h"
 
@@ -29,6 +30,22 @@ void WriteGrants(const Context& context, const std::string& name,
   out.Key("right").String(NameOf(grants.overall)).Key("teams").StartObject();
   for (const auto& [team, right] : grants.by_team)
     out.Key(context.accounts->rules()->teams[team].name).String(NameOf(right));
+  out.EndObject();
+}
+
+// Leaves out the actions that the caller may do to nothing.
+void WriteAllowedActions(const auth::Approver* approver,
+                         json::JsonWriter& out) {
+  out.Key("may").StartObject();
+  for (size_t i = 0; i < auth::kActions; ++i) {
+    const auto action = static_cast<auth::Action>(i);
+    if (approver == nullptr || approver->AllowsEverything(action)) {
+      out.Key(ActionName(action)).String("all");
+    } else if (approver->acls().AllowsSomething(action,
+                                                approver->principal())) {
+      out.Key(ActionName(action)).String("some");
+    }
+  }
   out.EndObject();
 }
 
@@ -65,6 +82,8 @@ std::string SessionJson(const Context& context, const http::Request& request) {
   out.StartObject().Key("principal");
   request.principal ? out.String(*request.principal) : out.Null();
   WriteGrants(context, request.principal.value_or(""), out);
+  if (request.query.contains("may"))
+    WriteAllowedActions(request.approver.get(), out);
   out.EndObject();
   return text;
 }

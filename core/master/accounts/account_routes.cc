@@ -164,7 +164,8 @@ AccountRoutes::AccountRoutes(Context& context, Dispatch& dispatch,
       "Removes a team. With `revert=true`, the files decide again.", team);
   dispatch.AddRoute(
       {"GET", auth::kSessionPath, Scope::kLocal,
-       "The caller's name, right and teams."},
+       "The caller's name, right and teams. With `may`, also what the ACLs "
+       "allow."},
       [&context](const http::Request& request, http::Responder responder) {
         responder.Send(http::Response::Json(SessionJson(context, request)));
       });

@@ -151,6 +151,13 @@ bool TeamAccess::Lists(const std::string& principal) const {
   return rules_ != nullptr && rules_->by_principal.contains(principal);
 }
 
+bool TeamAccess::MayRead(const std::string& principal,
+                         absl::string_view task_id) const {
+  const std::string owner = OwnerOfTask(task_id);
+  return Lists(principal) && !owner.empty() &&
+         rights::Caller(rules_, principal).May(Right::kRead, owner);
+}
+
 absl::Status TeamAccess::CheckOwner(const std::string& principal,
                                     absl::string_view task_id) const {
   const std::string owner = OwnerOfTask(task_id);

@@ -1,6 +1,6 @@
 // What the masters' --rights give to the members of teams, beyond the ACLs:
-// seeing the team's tasks and roles, managing its secrets, and entering its
-// tasks.
+// seeing the team's tasks, output and roles, managing its secrets, and entering
+// its tasks.
 
 #ifndef QUORATE_CORE_MASTER_AUTH_TEAM_ACCESS_H_
 #define QUORATE_CORE_MASTER_AUTH_TEAM_ACCESS_H_
@@ -26,6 +26,9 @@ class TeamAccess {
 
   // Whether the file gives the principal any right.
   bool Lists(const std::string& principal) const;
+
+  // Whether the principal may read the app, pod or job that the id names.
+  bool MayRead(const std::string& principal, absl::string_view task_id) const;
 
   // Both fail with PermissionDenied, and require Lists(principal).
   // Whether the principal may deploy the app, pod or job that the id names.

@@ -1,12 +1,17 @@
 #include "core/master/auth/ticket_routes.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "core/base/json/writer.h"
 #include "core/master/auth/token_publisher.h"
+#include "core/protocol/client/tasks.h"
 #include "core/security/auth/security.h"
 #include "core/security/auth/view_filter.h"
 
@@ -90,7 +95,58 @@ std::string ContainerOfTask(const mesos::v1::Task& task) {
   return id;
 }
 
+// The executors of Marathon and Chronos are named after their one instance, so
+// the tasks of any other executor are not found.
+std::vector<mesos::v1::Task> TasksOfExecutor(const Framework& framework,
+                                             const std::string& agent_id,
+                                             absl::string_view executor) {
+  std::vector<mesos::v1::Task> tasks;
+  const auto consider = [&](const Task& task) {
+    if (task.agent_id() != agent_id) return;
+    const absl::string_view instance = client::ParseTaskId(task.id()).instance;
+    if (instance.empty() || !absl::StrContains(executor, instance)) return;
+    mesos::v1::Task info;
+    task.ToProto(&info);
+    if (executor ==
+        (info.has_executor_id() ? info.executor_id().value() : task.id()))
+      tasks.push_back(std::move(info));
+  };
+  for (const auto& [id, task] : framework.tasks) consider(task);
+  for (const Task& task : framework.completed_tasks) consider(task);
+  return tasks;
+}
+
 }  // namespace
+
+bool GrantsFile(Cluster& cluster, const TeamAccess& teams,
+                const std::string& principal, const std::string& agent_id,
+                absl::string_view path, bool lists) {
+  // "", "frameworks", F, "executors", E, "runs", "latest", and the file.
+  constexpr size_t kRoot = 7;
+  const std::vector<std::string> parts = absl::StrSplit(path, '/');
+  if (!teams.Lists(principal) || parts.size() < kRoot ||
+      !absl::StartsWith(
+          path, absl::StrCat("/frameworks/", parts[2], "/executors/", parts[4],
+                             "/runs/latest")) ||
+      parts[kRoot - 1] != "latest" || std::ranges::count(parts, "..") > 0)
+    return false;
+  const Framework* framework = cluster.FindFramework(parts[2]);
+  if (framework == nullptr) return false;
+  const bool is_output =
+      (parts.back() == "stdout" || parts.back() == "stderr") &&
+      (parts.size() == kRoot + 1 ||
+       (parts.size() == kRoot + 3 && parts[kRoot] == "tasks"));
+  std::vector<mesos::v1::Task> tasks =
+      TasksOfExecutor(*framework, agent_id, parts[4]);
+  for (mesos::v1::Task& task : tasks) {
+    InheritNetworks(cluster, task);
+    if (lists || is_output
+            ? !teams.MayRead(principal, task.task_id().value())
+            : !teams.CheckExec(principal, task, framework->info).ok())
+      return false;
+  }
+  return !tasks.empty();
+}
 
 // The rights decide for the principals that they list. For the others, and for
 // what the rights lack but the ACLs allow, the agent's ACLs decide.

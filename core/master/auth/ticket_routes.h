@@ -24,6 +24,13 @@ std::variant<ExecGrant, http::Response> AdmitExec(Context& context,
                                                   const TeamAccess& teams,
                                                   const http::Request& request);
 
+// Whether --rights lets the principal read this path on the agent. The right to
+// read a service or a job covers its output and the names of its files, and the
+// right to enter a task covers its whole sandbox.
+bool GrantsFile(Cluster& cluster, const TeamAccess& teams,
+                const std::string& principal, const std::string& agent_id,
+                absl::string_view path, bool lists);
+
 // All arguments outlive the routes. Requires Context::tokens.
 void AddTicketRoutes(Dispatch& dispatch, Context& context,
                      const TeamAccess& teams);

@@ -121,9 +121,10 @@ class Report {
                           offers == 1 ? " offer" : " offers",
                           " that it has not accepted or declined.");
     }
-    if (summary_.empty())
-      return "The framework has no roles to get offers for.";
-    return summary_;
+    if (!summary_.empty()) return summary_;
+    return framework.roles().empty()
+               ? "The framework has no roles to get offers for."
+               : "You may see none of the framework's roles.";
   }
 
   void WriteRole(const Framework& framework, const std::string& role) {
@@ -242,6 +243,7 @@ Response Why(Context& context, Offers& offers, const http::Request& request) {
     return Response::Text(400, message);
   }
   std::vector<std::string> roles = found.front()->roles();
+  std::erase_if(roles, [&](const auto& role) { return !filter.Role(role); });
   if (const auto role = request.query.find("role");
       role != request.query.end()) {
     if (std::count(roles.begin(), roles.end(), role->second) == 0) {

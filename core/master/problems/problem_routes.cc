@@ -20,6 +20,12 @@ namespace {
 
 constexpr size_t kMaxAlertBodyBytes = 8 << 10;
 
+bool SeesEveryKind(const auth::Approver* approver) {
+  return approver == nullptr ||
+         approver->AllowsEverything(auth::Action::kViewTask) ||
+         approver->Allows(auth::Action::kGetEndpoint, "/metrics/snapshot");
+}
+
 // A team sees its own problems, and the dead hosts that cause them. A summary
 // may quote a task's error, so the right to monitor shows only the kind.
 std::vector<problems::Entry> VisibleTo(const Context& context,
@@ -30,8 +36,7 @@ std::vector<problems::Entry> VisibleTo(const Context& context,
   if (approver == nullptr ||
       approver->AllowsEverything(auth::Action::kViewTask))
     return entries;
-  const bool monitors =
-      approver->Allows(auth::Action::kGetEndpoint, "/metrics/snapshot");
+  const bool monitors = SeesEveryKind(approver.get());
   const rights::Caller caller(rules, request.principal);
   std::set<std::string> shown;
   for (problems::Entry& each : entries) {
@@ -81,6 +86,8 @@ void ListProblems(Context& context, ProblemWatch& watch,
         out.EndArray().Key("unknown").StartArray();
         for (const std::string& each : watch.unknown()) out.String(each);
         out.EndArray().Key("older").Int(watch.original());
+        if (!SeesEveryKind(request.approver.get()))
+          out.Key("partial").Bool(true);
         WriteTrial(context, request, out);
         out.EndObject();
         to->Send(http::Response::Json(std::move(body)));

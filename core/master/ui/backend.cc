@@ -9,6 +9,7 @@
 #include "core/base/json/value.h"
 #include "core/base/web/change_stream.h"
 #include "core/base/web/site.h"
+#include "core/master/auth/ticket_routes.h"
 #include "core/master/auth/token_publisher.h"
 #include "core/master/routing/dispatch.h"
 #include "core/master/state/context.h"
@@ -104,6 +105,8 @@ class Backend::Core {
     }
   }
 
+  void SetTeams(const TeamAccess& teams) { teams_ = &teams; }
+
   void OnLeading() {
     if (context_.options.web_ui != nullptr) usage_.Record();
   }
@@ -173,6 +176,21 @@ class Backend::Core {
     });
   }
 
+  auth::Ticket TicketFor(const Agent& agent, absl::string_view path,
+                         const Request& request) {
+    auth::Ticket ticket{request.principal.value_or(""), PurposeOf(path)};
+    // The agent's ACLs keep deciding for those to whom they give every sandbox.
+    if (ticket.purpose != auth::Ticket::Purpose::kLogs || teams_ == nullptr ||
+        (request.approver != nullptr &&
+         request.approver->AllowsEverything(auth::Action::kAccessSandbox)))
+      return ticket;
+    const std::string file = Parameter(request, "path");
+    ticket.granted = GrantsFile(context_.cluster, *teams_, ticket.principal,
+                                agent.id, file, path == "/files/browse");
+    if (ticket.granted) ticket.container = file;
+    return ticket;
+  }
+
   void Forward(absl::string_view path, const Request& request,
                Responder responder) {
     const Agent* agent = RequestedAgent(context_.cluster, request);
@@ -191,7 +209,7 @@ class Backend::Core {
                              std::move(responder));
     }
     const std::string ticket = context_.tokens->tickets().Issue(
-        agent->id, {request.principal.value_or(""), PurposeOf(path)});
+        agent->id, TicketFor(*agent, path, request));
     Request passed = request;
     passed.headers.Remove("Authorization");
     if (!ticket.empty())
@@ -200,6 +218,7 @@ class Backend::Core {
   }
 
   Context& context_;
+  const TeamAccess* teams_ = nullptr;
   const std::function<std::string()> quorum_;
   web::ChangeStream changes_;
   Usage usage_;
@@ -228,6 +247,8 @@ void Backend::AddFrameworkRoutes(Dispatch& dispatch) {
                       });
   }
 }
+
+void Backend::SetTeams(const TeamAccess& teams) { core_->SetTeams(teams); }
 
 void Backend::OnLeading() { core_->OnLeading(); }
 

@@ -18,6 +18,7 @@
 
 namespace quorate::master {
 class Dispatch;
+class TeamAccess;
 struct Context;
 }  // namespace quorate::master
 
@@ -38,6 +39,10 @@ class Backend {
 
   // Adds /ui/marathon/* and /ui/chronos/*; see framework_proxy.h.
   void AddFrameworkRoutes(Dispatch& dispatch);
+
+  // Lets the members of teams read their sandboxes. `teams` outlives the
+  // backend.
+  void SetTeams(const TeamAccess& teams);
 
   // Starts recording the history of the cluster's resources.
   void OnLeading();

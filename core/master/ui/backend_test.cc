@@ -172,6 +172,18 @@ TEST_F(BackendTest, AclsHideAFrameworkWithItsTasksAndOffers) {
   EXPECT_EQ(Get("/ui/framework?id=" + framework_.id()).status, 404);
 }
 
+TEST_F(BackendTest, AclsHideTheRolesOfAVisibleFramework) {
+  master_.Run(seconds(6));
+  ASSERT_EQ(Total("/ui/frameworks?roles=*"), 1);
+  Restrict(R"({"view_roles":[
+      {"principals":{"type":"ANY"},"roles":{"type":"NONE"}}]})");
+  EXPECT_EQ(Total("/ui/frameworks"), 1);
+  EXPECT_EQ(Total("/ui/frameworks?roles=*"), 0);
+  EXPECT_EQ(Total("/ui/offers"), 0);
+  EXPECT_FALSE(absl::StrContains(
+      Get("/ui/framework?id=" + framework_.id()).body, R"("*")"));
+}
+
 TEST_F(BackendTest, OnlyRegisteredAgentsAreProxied) {
   EXPECT_EQ(Get("/ui/agent/containers?agent_id=10.0.0.2:5051").status, 410);
   EXPECT_EQ(Get("/ui/agent/state?agent_id=" + agent_.id()).status, 404);

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "core/master/state/context.h"
 #include "core/master/ui/views.h"
 
@@ -13,6 +14,28 @@ namespace {
 
 // Between two steps, so that the master's other work gets its turn.
 constexpr io::Duration kPause = std::chrono::milliseconds(1);
+
+// A copy keeps the hidden roles out of searches and counts too.
+Table WithVisibleRoles(const Table& frameworks, const Cluster& cluster,
+                       const auth::ViewFilter& filter) {
+  Table copy(frameworks.columns());
+  for (size_t row = 0; row < frameworks.rows(); ++row) {
+    const Framework* framework = FindAnyFramework(
+        cluster,
+        std::string(frameworks.text(row, Snapshot::kFrameworkIdColumn)));
+    if (framework == nullptr) continue;
+    for (size_t i = 0; i < frameworks.columns().size(); ++i) {
+      if (i == Snapshot::kFrameworkRolesColumn) {
+        copy.Text(absl::StrJoin(VisibleRoles(*framework, filter), ", "));
+      } else if (frameworks.columns()[i].kind == Column::kNumber) {
+        copy.Number(frameworks.number(row, i));
+      } else {
+        copy.Text(frameworks.text(row, i));
+      }
+    }
+  }
+  return copy;
+}
 
 }  // namespace
 
@@ -109,8 +132,11 @@ void Queries::Answer() {
   answering_ = false;
   Waiting& first = waiting_.front();
   if (!first.selection) {
-    first.selection.emplace((*first.snapshot).*first.table, first.query,
-                            VisibleRows(first));
+    if (first.table == &Snapshot::frameworks && !first.filter.all()) {
+      first.own = std::make_unique<Table>(WithVisibleRoles(
+          first.snapshot->frameworks, context_.cluster, first.filter));
+    }
+    first.selection.emplace(first.rows(), first.query, VisibleRows(first));
   }
   if (!first.selection->Step()) return ScheduleAnswer(kPause);
   http::Response response = http::Response::Json(first.selection->Finish());
@@ -128,9 +154,12 @@ Selection::Visible Queries::VisibleRows(const Waiting& waiting) const {
   }
   using Key = std::pair<absl::string_view, absl::string_view>;
   return [&cluster = context_.cluster, filter = waiting.filter,
-          &table = (*waiting.snapshot).*waiting.table,
+          &table = waiting.rows(),
+          is_offer = waiting.table == &Snapshot::offers,
           is_task = waiting.table == &Snapshot::tasks,
           verdicts = std::map<Key, bool>()](size_t row) mutable {
+    if (is_offer && !filter.Role(table.text(row, Snapshot::kOfferRoleColumn)))
+      return false;
     if (is_task && filter.TaskOfOwner(auth::OwnerOfTask(
                        table.text(row, Snapshot::kTaskIdColumn))))
       return true;

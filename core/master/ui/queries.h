@@ -51,12 +51,17 @@ class Queries {
 
  private:
   struct Waiting {
+    const Table& rows() const { return own ? *own : (*snapshot).*table; }
+
     Table Snapshot::* table;
     Query query;
     auth::ViewFilter filter;
     http::Responder responder;
     // Null until a snapshot that is recent enough exists.
     std::shared_ptr<const Snapshot> snapshot;
+    // Replaces the snapshot's table, if some of its cells are not for the
+    // caller.
+    std::unique_ptr<const Table> own = nullptr;
     std::optional<Selection> selection = std::nullopt;
   };
 

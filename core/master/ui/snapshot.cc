@@ -158,7 +158,8 @@ class SnapshotBuilder::Core {
   template <typename Map>
   bool ScanRemoved(const Map& map, absl::string_view state) {
     return Scan(map, [&](const std::string& id, const auto& time) {
-      AddAbsentAgent(id, "", state, io::ToUnixSeconds(ToWallTime(time)));
+      AddAbsentAgent(id, JoinedAddressOf(context_, id), state,
+                     io::ToUnixSeconds(ToWallTime(time)));
     });
   }
 

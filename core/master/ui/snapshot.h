@@ -27,6 +27,8 @@ struct Snapshot {
   // In `tasks`: the task's own user, if it has one.
   static constexpr size_t kTaskUserColumn = 1;
   static constexpr size_t kTaskIdColumn = 2;
+  static constexpr size_t kFrameworkRolesColumn = 3;
+  static constexpr size_t kOfferRoleColumn = 5;
 
   Snapshot();
 

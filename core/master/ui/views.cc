@@ -4,6 +4,8 @@
 
 #include "core/base/json/writer.h"
 #include "core/master/state/context.h"
+#include "core/master/state/events.h"
+#include "core/master/state/host_records.h"
 #include "core/protocol/api/json.h"
 #include "core/resources/attributes.h"
 #include "core/security/auth/view_filter.h"
@@ -34,21 +36,29 @@ void WriteResources(const Resources& resources, const auth::ViewFilter& filter,
   out.EndArray();
 }
 
+// The master knows little more of an agent that is not registered than its
+// name.
 Response AbsentAgent(const Context& context, const std::string& id) {
   const registry::RegistryState& registry = context.registry->state();
-  if (context.cluster.recovered_agents().contains(id)) {
-    return Response::Text(404,
-                          "This agent has not registered with the new leader "
-                          "yet. It appears here as soon as it does.");
+  std::string text;
+  JsonWriter out(&text);
+  out.StartObject().Key("id").String(id);
+  if (const auto found = context.cluster.recovered_agents().find(id);
+      found != context.cluster.recovered_agents().end()) {
+    out.Key("state").String("recovering");
+    out.Key("hostname").String(found->second.info.hostname());
+  } else if (registry.unreachable().contains(id)) {
+    out.Key("state").String("unreachable");
+    out.Key("hostname").String(JoinedAddressOf(context, id));
+    out.Key("since").Double(
+        io::ToUnixSeconds(ToWallTime(registry.unreachable().at(id))));
+  } else {
+    return Response::Text(404, registry.gone().contains(id)
+                                   ? "This agent was marked as gone."
+                                   : "The master knows no agent with this ID.");
   }
-  if (registry.unreachable().contains(id)) {
-    return Response::Text(404,
-                          "This agent is unreachable. Check its machine, its "
-                          "network and the mesos-agent service.");
-  }
-  return Response::Text(404, registry.gone().contains(id)
-                                 ? "This agent was marked as gone."
-                                 : "The master knows no agent with this ID.");
+  out.EndObject();
+  return Response::Json(std::move(text));
 }
 
 }  // namespace
@@ -78,6 +88,22 @@ std::optional<double> SinceOf(const Framework& framework) {
 absl::string_view HostnameOf(const Cluster& cluster, const std::string& agent) {
   const Agent* found = cluster.FindAgent(agent);
   return found == nullptr ? absl::string_view() : found->info.hostname();
+}
+
+std::string JoinedAddressOf(const Context& context, const std::string& agent) {
+  const registry::RegistryState& state = context.registry->state();
+  const auto tied = state.agent_principals().find(agent);
+  const HostRecord* host = tied == state.agent_principals().end()
+                               ? nullptr
+                               : HostOfPrincipal(state, tied->second);
+  return host == nullptr ? "" : host->ip();
+}
+
+std::vector<std::string> VisibleRoles(const Framework& framework,
+                                      const auth::ViewFilter& filter) {
+  std::vector<std::string> roles = framework.roles();
+  std::erase_if(roles, [&](const auto& role) { return !filter.Role(role); });
+  return roles;
 }
 
 const Framework* FindAnyFramework(const Cluster& cluster,
@@ -121,8 +147,8 @@ Response AgentView(const Context& context, const http::Request& request) {
 Response FrameworkView(const Context& context, const http::Request& request) {
   const Framework* framework =
       FindAnyFramework(context.cluster, Parameter(request, "id"));
-  if (framework == nullptr ||
-      !auth::ViewFilter(request).Framework(framework->info)) {
+  const auth::ViewFilter filter(request);
+  if (framework == nullptr || !filter.Framework(framework->info)) {
     return Response::Text(404, "The master knows no framework with this ID.");
   }
   std::string text;
@@ -131,9 +157,13 @@ Response FrameworkView(const Context& context, const http::Request& request) {
   out.Key("state").String(StateOf(context.cluster, *framework));
   if (const auto since = SinceOf(*framework)) out.Key("since").Double(*since);
   out.Key("roles").StartArray();
-  for (const std::string& role : framework->roles()) out.String(role);
+  for (const std::string& role : VisibleRoles(*framework, filter))
+    out.String(role);
   out.EndArray();
-  api::WriteMessage(framework->info, out.Key("info"));
+  mesos::v1::FrameworkInfo info = framework->info;
+  info.clear_role();
+  info.clear_roles();
+  api::WriteMessage(info, out.Key("info"));
   out.EndObject();
   return Response::Json(std::move(text));
 }

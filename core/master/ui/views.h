@@ -6,9 +6,11 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "core/base/http/message.h"
+#include "core/security/auth/view_filter.h"
 
 namespace quorate::master {
 struct Agent;
@@ -21,6 +23,14 @@ namespace quorate::master::ui {
 
 inline constexpr absl::string_view kResourceNames[] = {"cpus", "mem", "disk",
                                                        "gpus"};
+
+// The registry forgets the host name of an unreachable agent. This is the one
+// that it had if its host has joined, and otherwise empty.
+std::string JoinedAddressOf(const Context& context, const std::string& agent);
+
+// A framework that serves several teams has the roles of all of them.
+std::vector<std::string> VisibleRoles(const Framework& framework,
+                                      const auth::ViewFilter& filter);
 
 // "active", "disconnected", "deactivated", "draining" or "drained".
 absl::string_view StateOf(const Agent& agent);

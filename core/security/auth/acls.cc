@@ -313,6 +313,23 @@ bool Acls::Allows(Action action, Name principal, Name object) const {
   return permissive_ && action != Action::kManageTokens;
 }
 
+bool Acls::AllowsSomething(Action action, Name principal) const {
+  const auto applies = [&](const Rule& rule) {
+    return Matches(rule.principals, principal);
+  };
+  if (action == Action::kViewTask &&
+      std::ranges::any_of(task_readers_, applies))
+    return true;
+  for (const Rule& rule : rules_[static_cast<size_t>(action)]) {
+    if (!applies(rule) || !Permits(rule)) continue;
+    for (const std::string& object : rule.objects.values) {
+      if (Allows(action, principal, object)) return true;
+    }
+  }
+  // An object without a name stands for those that no rule names.
+  return Allows(action, principal, std::nullopt);
+}
+
 bool Acls::AllowsEverything(Action action, Name principal) const {
   for (const Rule& rule : rules_[static_cast<size_t>(action)]) {
     if (!Matches(rule.principals, principal)) continue;

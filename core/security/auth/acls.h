@@ -107,6 +107,8 @@ class Acls {
   bool Allows(Action action, Name principal, Name object) const;
   // Whether Allows is true for every object. May err towards false.
   bool AllowsEverything(Action action, Name principal) const;
+  // Whether Allows is true for any object, or AddTaskReaders shows any task.
+  bool AllowsSomething(Action action, Name principal) const;
 
   bool permissive() const { return permissive_; }
 

@@ -26,9 +26,10 @@ struct Ticket {
 
   std::string principal;
   Purpose purpose = Purpose::kLogs;
-  // For kExec: the flat id ("parent.child") of the container to enter.
+  // For kExec: the flat id ("parent.child") of the container to enter. For
+  // kLogs: the path that is granted.
   std::string container = {};
-  // For kExec: a team's rights allow it, so the agent's ACLs do not apply.
+  // A team's rights allow it, so the agent's ACLs do not apply.
   bool granted = false;
   // On the agent's monotonic clock, so that wall clocks need not agree.
   io::Instant expires = {};

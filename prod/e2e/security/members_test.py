@@ -205,6 +205,30 @@ class MembersTest(SecuredClusterTest):
         self.assertIn("'host' in \"networks\"", self.mesos_of("erin")(
             "exec /walled/proxy true", status=125))
 
+    def test_a_member_reads_only_the_sandboxes_of_the_team(self):
+        def status(user, prefix, verb, file):
+            task = self.task_of(prefix)
+            return self.ask(
+                self.master,
+                f"/ui/agent/files/{verb}?agent_id={task['slave_id']}&offset=0"
+                f"&path=/frameworks/{task['framework_id']}/executors/"
+                f"{task['id']}/runs/latest{file}", login_of(user)).status
+
+        other = self.task_of("pay_")["id"]
+        for expected, *request in (
+                (200, "alice", "eu-shop_web", "browse", ""),
+                (200, "alice", "eu-shop_web", "read", "/stdout"),
+                (404, "alice", "eu-shop_web", "read", "/data"),
+                (200, "sam", "eu-shop_web", "download", "/stderr"),
+                (403, "sam", "eu-shop_web", "read", "/data"),
+                (200, "alice", "eu-shop_mighty", "read", "/stdout"),
+                (403, "alice", "eu-shop_mighty", "read", "/data"),
+                (403, "alice", "pay_", "browse", ""),
+                (403, "alice", "pay_", "read", "/stdout"),
+                (403, "alice", "eu-shop_web", "read",
+                 f"/../../../{other}/runs/latest/stdout")):
+            self.assertEqual(status(*request), expected, request)
+
     def test_a_ticket_has_one_purpose(self):
         def ticket(target):
             answer = self.ask(self.master, target, self.admin).json
