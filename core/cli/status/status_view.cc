@@ -23,7 +23,7 @@ std::string Counted(size_t count, absl::string_view noun) {
   return absl::StrCat(count, " ", noun, count == 1 ? "" : "s");
 }
 
-std::string SomeOf(std::vector<std::string> names) {
+std::string FirstNames(std::vector<std::string> names) {
   constexpr size_t kMaxNames = 5;
   if (names.size() > kMaxNames) {
     const std::string rest = absl::StrCat(names.size() - kMaxNames, " more");
@@ -82,7 +82,7 @@ Part ZooKeeperPart(size_t servers, const std::vector<std::string>& silent) {
   // A server that serves is part of a majority, whatever this host can reach.
   part.health = serving == 0 ? Health::kUnavailable : Health::kDegraded;
   part.details.push_back(
-      absl::StrCat("not serving: ", SomeOf(silent),
+      absl::StrCat("not serving: ", FirstNames(silent),
                    "; start ZooKeeper there, or check its network connection"));
   return part;
 }
@@ -146,7 +146,7 @@ Part AgentsPart(const State& state, const client::MasterMetrics& metrics,
     const bool is_missing = name == "disconnected" || name == "recovering";
     if (is_missing) part.health = Health::kDegraded;
     part.details.push_back(
-        absl::StrCat(name, ": ", SomeOf(hosts),
+        absl::StrCat(name, ": ", FirstNames(hosts),
                      is_missing ? "; check that mesos-agent runs there" : ""));
   }
   if (by_state["active"].empty()) part.health = Health::kDegraded;
@@ -240,10 +240,10 @@ Part BalancersPart(const answers::BalancerList& answer) {
                                           " as written; see 'mesos apps'"));
     }
   }
-  part.summary =
-      reporting.empty()
-          ? "none reports to Marathon"
-          : absl::StrCat(reporting.size(), " reporting: ", SomeOf(reporting));
+  part.summary = reporting.empty()
+                     ? "none reports to Marathon"
+                     : absl::StrCat(reporting.size(),
+                                    " reporting: ", FirstNames(reporting));
   return part;
 }
 
@@ -259,7 +259,7 @@ void AddApps(const answers::AppList& apps, Part& part) {
   absl::StrAppend(&part.summary, "; ", Counted(apps.apps().size(), "app"));
   for (const auto& [status, ids] : by_status) {
     part.details.push_back(
-        absl::StrCat(status, ": ", SomeOf(ids), "; see 'mesos why NAME'"));
+        absl::StrCat(status, ": ", FirstNames(ids), "; see 'mesos why NAME'"));
   }
 }
 
@@ -272,8 +272,8 @@ void AddJobs(const client::JobSummaryList& jobs, Part& part) {
   }
   absl::StrAppend(&part.summary, "; ", Counted(jobs.jobs.size(), "job"));
   if (failed.empty()) return;
-  part.details.push_back(absl::StrCat("the last run failed: ", SomeOf(failed),
-                                      "; see 'mesos why NAME'"));
+  part.details.push_back(absl::StrCat(
+      "the last run failed: ", FirstNames(failed), "; see 'mesos why NAME'"));
 }
 
 // The master lists a disconnected namesake among the problems, if it has tasks.
