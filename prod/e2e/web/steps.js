@@ -86,3 +86,6 @@ export async function signIn(name, password) {
   await press("Sign in");
   assert.equal(await page.locator(".account a").innerText(), name);
 }
+
+/** Opens a page of the UI that is loaded, as a link does. */
+export const visit = (path) => page.evaluate((hash) => (location.hash = hash), `#/${path}`);

@@ -108,7 +108,12 @@ function Content(props: { section: Section; rest: string[]; error?: HttpError })
   return (
     <Seen doubt={stream.state === "lost" ? stream.error : undefined}>
       <Dated error={error?.transient ? error : undefined}>
-        <Filtered by={rest.length === 0 ? section.needs : undefined}>{section.page(rest)}</Filtered>
+        <Filtered
+          by={rest.length === 0 ? section.needs : undefined}
+          title={format.sentence(section.path.replace("-", " "))}
+        >
+          {section.page(rest)}
+        </Filtered>
       </Dated>
     </Seen>
   );

@@ -3,6 +3,7 @@
 import { useState } from "preact/hooks";
 import { send, toError } from "../lib/http";
 import { HOME } from "../lib/programs";
+import { fieldError } from "../lib/refusal";
 import { checkSession, loginWantedBy, session, signIn, signOut } from "../lib/session";
 import { useStore } from "../lib/store";
 import { useTitle } from "../lib/title";
@@ -104,6 +105,7 @@ export function askForOwnPassword(name: string): void {
         />
         <Input
           name="new"
+          field="password"
           label="New password"
           type="password"
           autocomplete="new-password"
@@ -121,7 +123,8 @@ export function askForOwnPassword(name: string): void {
     verb: "Change",
     done: "Changed your password",
     run: async (input) => {
-      if (input("new") !== input("again")) throw new Error("The two new passwords differ.");
+      if (input("new") !== input("again"))
+        throw fieldError("again", "The two new passwords differ.");
       await send("PUT", `ui/users/${encodeURIComponent(name)}`, {
         current_password: input("current"),
         password: input("new"),

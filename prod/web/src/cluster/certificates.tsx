@@ -91,7 +91,7 @@ export function CertificatesPage() {
   );
   return (
     <Page title="Certificates" actions={data && toggle}>
-      {data && (
+      {data && !error && (
         <Notice tone="idle" title={`Automatic HTTPS is ${data.server ? "on" : "off"}`}>
           {data.server ? (
             <p>Certificates come from {data.server}.</p>

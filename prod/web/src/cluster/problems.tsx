@@ -4,11 +4,11 @@ import { createContext } from "preact";
 import { useContext, useEffect } from "preact/hooks";
 import * as format from "../lib/format";
 import { Loaded, useLive } from "../lib/live";
-import { clusterRight, overAll, useMay } from "../lib/rights";
+import { clusterRight, overAll, useExtent, useMay } from "../lib/rights";
 import { href } from "../lib/route";
 import { useStore } from "../lib/store";
 import { isTrial } from "../lib/title";
-import { Card, Empty, Notice, Page, Status, Time } from "../ui/parts";
+import { Card, Empty, Notice, Page, Sight, Status, Time } from "../ui/parts";
 
 export interface Problem {
   id: string;
@@ -64,6 +64,19 @@ export function isDown(host: string, problems: Problem[]): boolean {
   return problems.some(({ kind, subject }) => kind === "host_down" && subject === `host:${host}`);
 }
 
+/**
+ * Agents that have not joined may share a host name, so the problem of a silent one ends in its ID.
+ * That problem also has the name, once the master has forgotten it.
+ */
+export function useProblemsOfAgent(agent: string, known: string): [string, Problem[]] {
+  const all = useContext(Problems).data?.problems ?? [];
+  const own = all.find(({ id }) => id.endsWith(`:${agent}`));
+  const host = known || (own ? nameOf(own) : agent);
+  const ofOther = ({ id, kind, subject }: Problem) =>
+    /^host_(down|drained)$/.test(kind) && id !== `${kind}:${subject}` && !id.endsWith(`:${agent}`);
+  return [host, all.filter((each) => each.subject === `host:${host}` && !ofOther(each))];
+}
+
 /** Sets the commands in a sentence apart. */
 function Sentence({ text }: { text: string }) {
   return (
@@ -97,7 +110,7 @@ export function ProblemList({
               <div class="line">
                 <Status state={problem.severity} tone={tone} />
                 <a href={linkOf(problem)}>
-                  <strong>{nameOf(problem)}</strong>
+                  <strong>{nameOf(problem).replace(FOLLOWER_SUFFIX, "")}</strong>
                 </a>
                 <span class="actions muted">
                   began <Time at={problem.since} />
@@ -137,7 +150,12 @@ export function ProblemList({
  * They list a problem only once it has lasted, so a page that already shows one sets `doubted`.
  */
 export function ClusterHealth({ most, doubted }: { most?: number; doubted?: boolean }) {
-  const { data, error } = useContext(Problems);
+  const { doubt } = useContext(Sight);
+  const { data, error = doubt } = useContext(Problems);
+  const inTeams = useExtent(clusterRight("read")) === "some";
+  if (data?.partial && !inTeams && !error && data.problems.length === 0) {
+    return <Notice tone="idle" title="You are not allowed to see the cluster's health" />;
+  }
   const title = data?.partial ? "Your teams have no problems" : "The cluster is healthy";
   const unknown = error ? [error.message] : (data?.unknown ?? []);
   return (
@@ -170,8 +188,11 @@ export function TrialNotice({ marked }: { marked: boolean }) {
 
 function Receivers() {
   type Receiver = Record<"name" | "format" | "host", string> & { error?: string };
-  const { data } = useLive<{ receivers: Receiver[] }>("ui/alerts", { every: 10_000, gap: 5000 });
-  if (!data) return null;
+  const { data, error } = useLive<{ receivers: Receiver[] }>("ui/alerts", {
+    every: 10_000,
+    gap: 5000,
+  });
+  if (!data || error) return null;
   return (
     <Card title="Alerts">
       {data.receivers.length === 0 && (

@@ -3,11 +3,13 @@
 import { WithLogin } from "../app/login";
 import { get, open, send, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
+import { fieldError } from "../lib/refusal";
+import { acl } from "../lib/rights";
 import { ask, Button } from "../ui/actions";
 import { actions, text, time } from "../ui/columns";
 import { Input } from "../ui/fields";
 import { Icon } from "../ui/icons";
-import { Empty, Notice, Page } from "../ui/parts";
+import { Empty, Page } from "../ui/parts";
 import { Column, LocalTable } from "../ui/table";
 
 interface Secret {
@@ -20,6 +22,7 @@ interface Secret {
   expires?: string;
 }
 
+const MANAGES = acl("manage_secrets");
 const urlOf = (name: string) => `secrets/${encodeURIComponent(name)}`;
 
 function askToSet(existing?: string): void {
@@ -55,7 +58,7 @@ function askToSet(existing?: string): void {
       const name = existing ?? input("name").trim();
       const { secrets } = await get<{ secrets: Secret[] }>("secrets");
       if (!existing && secrets.some((secret) => secret.name === name)) {
-        throw new Error(`${name} exists. Choose another name, or replace it in the list.`);
+        throw fieldError("name", `${name} exists. Choose another name, or replace it in the list.`);
       }
       const headers = { "Content-Type": "application/octet-stream" };
       await open(urlOf(name), { method: "PUT", headers, body: input("value") });
@@ -63,29 +66,22 @@ function askToSet(existing?: string): void {
   });
 }
 
-function UsedBy({ name }: { name: string }) {
-  const ids = useLive<{ users?: string[] }>(withQuery("secrets", { users: name }), {
-    gap: Infinity,
-  }).data?.users;
-  return ids?.length ? <Notice tone="warn" title={`It is used by ${ids.join(", ")}`} /> : null;
-}
-
 function askToDelete(name: string): void {
   ask({
     title: `Delete ${name}?`,
     body: (
-      <>
-        <UsedBy name={name} />
-        <p>
-          No service, job or backup that needs it can start afterwards. It can be restored for a
-          week.
-        </p>
-      </>
+      <p>
+        No service, job or backup that needs it can start afterwards. It can be restored for a week.
+      </p>
     ),
     verb: "Delete",
     danger: true,
     done: `Deleted ${name}`,
-    run: () => send("DELETE", urlOf(name)),
+    forcible: (error) =>
+      error.hasCode("in-use") || (error.hasCode("unavailable") && !error.transient)
+        ? error.message
+        : undefined,
+    run: (_, force) => send("DELETE", withQuery(urlOf(name), { unless_used: !force })),
   });
 }
 
@@ -112,10 +108,10 @@ const CURRENT = [
   CHANGED,
   actions(11, ({ name }: Secret) => (
     <>
-      <Button kind="small" onClick={() => askToSet(name)}>
+      <Button kind="small" needs={MANAGES} onClick={() => askToSet(name)}>
         Replace
       </Button>
-      <Button kind="small danger" onClick={() => askToDelete(name)}>
+      <Button kind="small danger" needs={MANAGES} onClick={() => askToDelete(name)}>
         Delete
       </Button>
     </>
@@ -128,7 +124,7 @@ const EARLIER = [
   { ...CHANGED, width: 7, minor: false },
   time("Expires", (row: Secret) => row.expires),
   actions(7, (row: Secret) => (
-    <Button kind="small" onClick={() => askToRestore(row)}>
+    <Button kind="small" needs={MANAGES} onClick={() => askToRestore(row)}>
       Restore
     </Button>
   )),
@@ -145,7 +141,7 @@ export function SecretsPage() {
       title="Secrets"
       actions={
         data && (
-          <Button kind="primary" onClick={() => askToSet()}>
+          <Button kind="primary" needs={MANAGES} onClick={() => askToSet()}>
             <Icon name="plus" /> New secret
           </Button>
         )

@@ -3,14 +3,15 @@ import { askForOwnPassword } from "../app/login";
 import * as format from "../lib/format";
 import { open } from "../lib/http";
 import { useLive } from "../lib/live";
-import { clusterRight, overAll, useMay } from "../lib/rights";
+import { fieldError } from "../lib/refusal";
+import { ANYONE, clusterRight, overAll, useExtent, useMay } from "../lib/rights";
 import { session } from "../lib/session";
 import { useStore } from "../lib/store";
 import { ask, Button } from "../ui/actions";
 import { actions, text } from "../ui/columns";
 import { Input, Select } from "../ui/fields";
 import { Icon } from "../ui/icons";
-import { Empty, Page } from "../ui/parts";
+import { Empty, Filtered, Page } from "../ui/parts";
 import { Column, LocalTable } from "../ui/table";
 
 interface User {
@@ -34,6 +35,8 @@ const TEAM_RIGHTS = ["none", "read", "deploy", "administer"];
 
 /** Returns the master's account of the change, which also says what it has left in place. */
 async function change(method: string, list: string, name: string, body?: object): Promise<string> {
+  // A URL cannot hold such a name.
+  if (/^\.+$/.test(name.trim())) throw fieldError("name", "must have a letter or a digit");
   const response = await open(`ui/${list}/${encodeURIComponent(name.trim())}`, {
     method,
     headers: { "Content-Type": "application/json" },
@@ -147,7 +150,7 @@ function Remove({ list, name }: { list: "users" | "teams"; name: string }) {
       run: () => change("DELETE", list, name),
     });
   return (
-    <Button kind="small danger" onClick={confirm}>
+    <Button kind="small danger" needs={ADMINISTERS} onClick={confirm}>
       Remove
     </Button>
   );
@@ -178,7 +181,7 @@ export function UsersPage() {
   const administers = useMay(ADMINISTERS) && !!data;
   const ofUser = actions(10, (user: User) => (
     <>
-      <Button kind="small" onClick={() => askToSave(teams, user)}>
+      <Button kind="small" needs={ADMINISTERS} onClick={() => askToSave(teams, user)}>
         Edit
       </Button>
       {user.name !== principal && <Remove list="users" name={user.name} />}
@@ -188,11 +191,17 @@ export function UsersPage() {
   const buttons = (
     <>
       {principal && (
-        <Button onClick={() => askForOwnPassword(principal)}>Change my password</Button>
+        <Button needs={ANYONE} onClick={() => askForOwnPassword(principal)}>
+          Change my password
+        </Button>
       )}
-      {administers && <Button onClick={askToAddTeam}>New team</Button>}
       {administers && (
-        <Button kind="primary" onClick={() => askToSave(teams)}>
+        <Button needs={ADMINISTERS} onClick={askToAddTeam}>
+          New team
+        </Button>
+      )}
+      {administers && (
+        <Button kind="primary" needs={ADMINISTERS} onClick={() => askToSave(teams)}>
           <Icon name="plus" /> New user
         </Button>
       )}
@@ -201,6 +210,9 @@ export function UsersPage() {
   const people = users.data?.users.filter((user) => !user.service && !user.removed);
   return (
     <Page title="Users" actions={buttons}>
+      {useExtent(overAll(clusterRight("read"))) === "none" && (
+        <p class="muted">You are not allowed to see the other users.</p>
+      )}
       <LocalTable
         title="Users"
         columns={administers ? [...USERS, ofUser] : USERS}
@@ -209,18 +221,22 @@ export function UsersPage() {
         loaded={{ data: people, error: users.error }}
         empty={<Empty title="No users" />}
       />
-      <LocalTable
-        title="Teams"
-        titled
-        prefix="teams."
-        columns={administers ? [...TEAMS, ofTeam] : TEAMS}
-        sort="name"
-        maxRows={8}
-        loaded={{ data: data?.teams, error }}
-        empty={
-          <Empty title="No teams yet">A team's members see and deploy only its own projects.</Empty>
-        }
-      />
+      <Filtered by={clusterRight("read")}>
+        <LocalTable
+          title="Teams"
+          titled
+          prefix="teams."
+          columns={administers ? [...TEAMS, ofTeam] : TEAMS}
+          sort="name"
+          maxRows={8}
+          loaded={{ data: data?.teams, error }}
+          empty={
+            <Empty title="No teams yet">
+              A team's members see and deploy only its own projects.
+            </Empty>
+          }
+        />
+      </Filtered>
     </Page>
   );
 }

@@ -30,3 +30,8 @@ export const hostName = (address: string) => hostNames.value.get(address) ?? add
 export function hostAddress(name: string): string {
   return [...hostNames.value].find((entry) => entry[1] === name)?.[0] ?? name;
 }
+
+/** Agents that share a host differ in their ports. */
+export function agentName(hostname: string, address = ""): string {
+  return hostName(hostname) + (/:(?!5051$)\d+$/.exec(address)?.[0] ?? "");
+}

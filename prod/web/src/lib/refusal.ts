@@ -52,11 +52,13 @@ export function problemsOf(error: HttpError): Problem[] {
   return [...first, ...details.map((each) => problem(each.path, each.errors.join("; ")))];
 }
 
-/** A command in quotes, a command's flag with its value, or a request's key in quotes. */
-const TERM = /[`']mesos [^`']*[`']|(?<![\w-])--([a-z][\w-]*)(?:=[^\s,;]*[^\s,;.])?|'(\w+)'/g;
-/** Advice on a command's flag. Only the servers' own flags, which stay, have an underscore. */
+/** A command in quotes, a flag with its verb and its value, or a request's key in quotes. */
+const TERM =
+  /[`']mesos [^`']*[`']|(\b[Aa]dd )?(?<![\w-])--([a-z][\w-]*)(?:=[^\s,;]*[^\s,;.])?|'(\w+_\w+)'/g;
+/** Advice on a command's flag. The servers' own flags stay, and nearly all have an underscore. */
 const ADVICE =
-  /(?:[;,.] (?:or )?)(?:to [^;,.]*, )?(?:(?:add|use|pass|leave out) )?--[a-z-]+(?![\w-])[^;.]*/gi;
+  /[;,.] (?:or )?(?:to [^;,.]*, )?(?:(?:add|use|pass|leave out) )?--([a-z-]+|max_grace_period)(?![\w-])[^;.]*/gi;
+const OTHER_WAY = /[;,] [^;,.'`]* with --(force|as|now)\b[^;.]*/g;
 
 /**
  * The servers advise flags of the commands. This names the page's control for each flag instead,
@@ -64,16 +66,12 @@ const ADVICE =
  */
 export function inPageTerms(text: string, controls: Record<string, string> = {}): string {
   return plain(text)
-    .replace(/ \(force=true\)/g, "")
-    .replace(/force=true \(--force\)/g, "--force")
-    .replace(/(\b(?:add|use|pass) )?(--[a-z][\w-]*)/gi, (all, verb?: string, flag?: string) =>
-      verb && controls[flag?.slice(2) ?? ""]
-        ? `${/^[A-Z]/.test(verb) ? "Use" : "use"} ${flag}`
-        : all,
-    )
-    .replace(TERM, (all, flag?: string, key?: string) => {
-      const label = controls[flag ?? (key?.includes("_") ? key : "")];
-      return label ? `“${label}”` : all;
+    .replace(/--force \(force=true\)|force=true \(--force\)/g, "--force")
+    .replace(TERM, (all, verb?: string, flag?: string, key?: string) => {
+      const name = flag ?? key ?? "";
+      const label = controls[name] ?? controls[name.replaceAll("-", "_")];
+      return label ? `${verb?.replace("add", "use").replace("Add", "Use") ?? ""}“${label}”` : all;
     })
-    .replace(ADVICE, "");
+    .replace(ADVICE, "")
+    .replace(OTHER_WAY, "");
 }

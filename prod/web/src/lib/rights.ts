@@ -36,13 +36,16 @@ export const Rights = createContext<Granted>({ master: {}, marathon: {}, chronos
 /** Keeps reading the rights, since an administrator may change them at any time. */
 export function useGranted(): Granted {
   const often = { every: 5000, gap: 3000 };
-  const master = useLive<OfMaster>("ui/session", often);
+  const master = useLive<OfMaster>("ui/session?may=true", often);
   const marathon = useLive<OfFramework>("marathon/quorate/rights", often);
   const chronos = useLive<OfFramework>("chronos/quorate/rights", often);
   return useMemo(() => ({ master, marathon, chronos }), [master, marathon, chronos]);
 }
 
-export const useExtent = (need: Need = () => "all") => need(useContext(Rights));
+/** For a change that needs no right. */
+export const ANYONE: Need = () => "all";
+
+export const useExtent = (need = ANYONE) => need(useContext(Rights));
 
 export function useMay(need?: Need): boolean {
   const extent = useExtent(need);
@@ -90,7 +93,7 @@ export function clusterRight(wanted: Right): Need {
 /** An action of the masters' ACLs. An anonymous user may try, and is then asked to sign in. */
 export function acl(action: string): Need {
   return ({ master }) =>
-    judge(master, (own) => (own.principal ? (own.may?.[action] ?? "none") : "all"));
+    judge(master, (own) => (own.principal ? (own.may[action] ?? "none") : "all"));
 }
 
 /** A right in some teams is not enough for this need. */

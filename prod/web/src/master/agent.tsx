@@ -1,10 +1,10 @@
-import { isDown, ProblemList, useProblemsOf } from "../cluster/problems";
+import { isDown, ProblemList, useProblemsOfAgent } from "../cluster/problems";
 import * as format from "../lib/format";
-import { hostName } from "../lib/hosts";
+import { agentName, hostName } from "../lib/hosts";
 import { withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { href } from "../lib/route";
-import { Card, Empty, Facts, Page, Status, tags, Time, When } from "../ui/parts";
+import { Card, Empty, Facts, Notice, Page, Status, tags, Time, When } from "../ui/parts";
 import { RealUsage } from "../ui/real_usage";
 import { Column, LocalTable } from "../ui/table";
 import { onAgent, Resource, RESOURCE_NAMES, RESOURCES, Unavailability } from "./api";
@@ -93,20 +93,39 @@ function Details({ agent }: { agent: Agent }) {
   );
 }
 
+/** Of an agent that is not registered, the master knows only this. */
+type Absent = Pick<Agent, "hostname"> & { state: "unreachable" | "recovering"; since?: number };
+
+function Absence({ state, since }: Absent) {
+  return state === "recovering" ? (
+    <Notice tone="busy" title="This agent has not registered with the new leader yet" />
+  ) : (
+    <Notice tone="warn" title="This agent is unreachable">
+      <p>
+        The masters stopped waiting for it <Time at={since} />. Its details return when it does.
+      </p>
+    </Notice>
+  );
+}
+
 export function AgentPage({ id, section }: { id: string; section: "agents" | "hosts" }) {
-  const loaded = useLive<Agent>(withQuery("ui/agent", { id }));
-  const agent = loaded.data;
-  const name = hostName(agent?.hostname ?? id);
-  const problems = useProblemsOf([name]);
+  const loaded = useLive<Agent | Absent>(withQuery("ui/agent", { id }));
+  const { hostname = "", state } = loaded.data ?? {};
+  const agent = loaded.data && "address" in loaded.data ? loaded.data : undefined;
+  const [host, problems] = useProblemsOfAgent(id, hostName(hostname));
+  const name = agentName(host, agent?.address);
+  const shown = state === "active" && isDown(host, problems) ? "disconnected" : state;
   return (
     <Page
       title={name}
       crumbs={[{ label: format.sentence(section), href: href([section]) }]}
-      status={agent && <Status state={isDown(name, problems) ? "disconnected" : agent.state} />}
-      actions={agent && <AgentActions id={id} hostname={agent.hostname} state={agent.state} />}
+      status={shown && <Status state={shown} />}
+      actions={agent && <AgentActions id={id} hostname={name} state={agent.state} />}
     >
       <ProblemList problems={problems} />
-      <When loaded={loaded}>{(data) => <Details agent={data} />}</When>
+      <When loaded={loaded}>
+        {(data) => ("address" in data ? <Details agent={data} /> : <Absence {...data} />)}
+      </When>
       <TaskTable
         title="Tasks"
         where={{ agent_id: id }}

@@ -1,5 +1,6 @@
 import * as format from "../lib/format";
-import { HostName } from "../ui/columns";
+import { agentName, hostNames } from "../lib/hosts";
+import { useStore } from "../lib/store";
 import { Empty, Page, Status, Time } from "../ui/parts";
 import { Clipped, Column, RemoteTable } from "../ui/table";
 import { AgentRow, links, ResourceName, RESOURCES } from "./api";
@@ -20,11 +21,17 @@ export function usageColumn(name: ResourceName, minor: boolean): Column<AgentRow
   return { key: `${name}_used`, title: `${RESOURCES[name]} reserved`, width: 10, minor, cell };
 }
 
+function AgentLink({ id, hostname, address }: AgentRow) {
+  useStore(hostNames);
+  return <Clipped text={agentName(hostname || id, address)} href={links.agent(id)} />;
+}
+
 const COLUMNS: Column<AgentRow>[] = [
   {
     key: "hostname",
     title: "Agent",
-    cell: (row) => <HostName address={row.hostname || row.id} href={links.agent(row.id)} />,
+    value: (row) => agentName(row.hostname || row.id, row.address),
+    cell: (row) => <AgentLink {...row} />,
   },
   { key: "state", title: "State", width: 8.5, cell: (row) => <Status state={row.state} /> },
   {

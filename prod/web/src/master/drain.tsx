@@ -3,12 +3,15 @@ import * as format from "../lib/format";
 import { hostName } from "../lib/hosts";
 import { get, open, send, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
+import { inPageTerms } from "../lib/refusal";
+import { acl } from "../lib/rights";
 import { Operation, VolumeList } from "../marathon/answers";
 import { appsOf, isCurrent } from "../marathon/volumes_page";
 import { ask, Button, perform } from "../ui/actions";
 import { Checkbox, Input } from "../ui/fields";
 import { Notice, Time } from "../ui/parts";
-import { call } from "./api";
+import { RemotePage } from "../ui/table";
+import { AgentRow, call } from "./api";
 
 export interface Drain {
   agent_id: string;
@@ -47,7 +50,35 @@ async function startDrain(request: object): Promise<void> {
     const report: DrainReport = await get(withQuery(DRAINS, { operation: drain.id }));
     drain = report.operations[0];
   }
-  if (drain?.error) throw new Error(drain.error);
+  if (drain?.error) throw new Error(drain.error.replace("'mesos drain --now'", "--now"));
+}
+
+/** Whether it is known that no other agent takes tasks. */
+function useIsLast(agent: string): boolean {
+  const { data } = useLive<RemotePage<AgentRow>>("ui/agents?state=active&limit=2");
+  return !!data?.rows.every(({ id }) => id === agent);
+}
+
+function LastAgentWarning({ agent }: { agent: string }) {
+  return useIsLast(agent) ? (
+    <Notice tone="bad" title="No other agent is active">
+      <p>All services will be down, and no job will run, until an agent is added or reactivated.</p>
+    </Notice>
+  ) : null;
+}
+
+function Retirement() {
+  const [retires, setRetires] = useState(false);
+  return (
+    <>
+      <Checkbox
+        name="mark_gone"
+        label="Then mark the agent as gone. This cannot be undone."
+        onChange={setRetires}
+      />
+      {retires && <Checkbox name="leave_volumes" label="Give up its volumes" />}
+    </>
+  );
 }
 
 /** A service cannot run on another host than its volume, so a drain stops it. */
@@ -71,11 +102,7 @@ function VolumeWarning({ agent, hostname }: { agent: string; hostname: string })
           </p>
         </Notice>
       )}
-      <Checkbox
-        name="move_volumes"
-        label="First move its volumes (--move_volumes)"
-        onChange={setMoves}
-      />
+      <Checkbox name="move_volumes" label="First move its volumes" onChange={setMoves} />
     </>
   );
 }
@@ -89,17 +116,18 @@ function askToDrain(id: string, hostname: string): void {
           The agent gets no new tasks. Its services move to other agents, and its jobs may finish.
           All other tasks are then killed.
         </p>
+        <LastAgentWarning agent={id} />
         <VolumeWarning agent={id} hostname={hostname} />
         <Input
           name="grace"
+          field="max_grace_period_seconds"
           type="number"
           step={1}
           label="Longest grace period, in seconds"
           hint="If empty, jobs run to their end, and each task gets the time of its kill policy."
         />
-        <Checkbox name="now" label="Kill its services and jobs at once (--now)" />
-        <Checkbox name="mark_gone" label="Then mark the agent as gone. This cannot be undone." />
-        <Checkbox name="leave_volumes" label="Do so even if it has volumes (--leave_volumes)" />
+        <Checkbox name="now" label="Kill its services and jobs at once" />
+        <Retirement />
       </>
     ),
     verb: "Drain",
@@ -131,12 +159,12 @@ export function OperationNotice({ operation }: { operation: Operation }) {
       title={`The ${noun} of ${subject} ${busy ? "is" : "stopped while"} ${step}`}
     >
       {[...notes, ...(busy ? waiting : [error])].map((line) => (
-        <p key={line}>{line}</p>
+        <p key={line}>{inPageTerms(line ?? "")}</p>
       ))}
       <p>
         It began <Time at={Date.parse(operation.started) / 1000} />.{" "}
         {cancellable && (
-          <Button kind="small" onClick={cancel}>
+          <Button kind="small" needs={acl("drain_agents")} onClick={cancel}>
             Cancel the {noun}
           </Button>
         )}
@@ -160,16 +188,28 @@ export function AgentActions(props: {
   return (
     <>
       {inactive ? (
-        <Button kind={kind} onClick={change("REACTIVATE_AGENT", "Reactivated")}>
+        <Button
+          kind={kind}
+          needs={acl("reactivate_agents")}
+          onClick={change("REACTIVATE_AGENT", "Reactivated")}
+        >
           Reactivate
         </Button>
       ) : (
-        <Button kind={kind} onClick={change("DEACTIVATE_AGENT", "Deactivated")}>
+        <Button
+          kind={kind}
+          needs={acl("deactivate_agents")}
+          onClick={change("DEACTIVATE_AGENT", "Deactivated")}
+        >
           Deactivate
         </Button>
       )}
       {state !== "drained" && (
-        <Button kind={`danger ${kind ?? ""}`} onClick={() => askToDrain(id, hostname)}>
+        <Button
+          kind={`danger ${kind ?? ""}`}
+          needs={acl("drain_agents")}
+          onClick={() => askToDrain(id, hostname)}
+        >
           Drain
         </Button>
       )}
@@ -193,17 +233,32 @@ export function DrainProgress({ agent }: { agent: string }) {
       {shown.map((each) => (
         <OperationNotice key={each.id} operation={each} />
       ))}
-      <KillProgress drain={data?.agents[0]} last={all[all.length - 1]} />
+      <KillProgress drain={data?.agents[0]} last={all[all.length - 1]} isLast={useIsLast(agent)} />
     </>
   );
 }
 
-function KillProgress({ drain, last }: { drain?: Drain; last?: Operation }) {
+function KillProgress({
+  drain,
+  last,
+  isLast,
+}: {
+  drain?: Drain;
+  last?: Operation;
+  isLast: boolean;
+}) {
   if (drain?.state === "DRAINED") {
     const down = last?.left_down ?? [];
-    if (down.length > 0) {
+    if (down.length > 0 || isLast) {
       return (
-        <Notice tone="bad" title="The drain has left a service down">
+        <Notice
+          tone="bad"
+          title={
+            down.length > 0
+              ? "The drain has left a service down"
+              : "No agent is left to run services and jobs"
+          }
+        >
           {down.map((note) => (
             <p key={note}>{note.replace(/^warning: /, "")}</p>
           ))}

@@ -1,6 +1,8 @@
 import * as format from "../lib/format";
 import { webUrl, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
+import { fieldError } from "../lib/refusal";
+import { acl } from "../lib/rights";
 import { href } from "../lib/route";
 import { ask, Button } from "../ui/actions";
 import { Input } from "../ui/fields";
@@ -108,7 +110,7 @@ function askToTearDown({ id, info }: Framework): void {
     danger: true,
     done: `Tore down ${info.name}`,
     run: async (input) => {
-      if (input("name") !== info.name) throw new Error("The name does not match.");
+      if (input("name") !== info.name) throw fieldError("name", "The name does not match.");
       await call("TEARDOWN", { framework_id: { value: id } });
     },
   });
@@ -151,7 +153,11 @@ export function FrameworkPage({ id }: { id: string }) {
           <Icon name="external" /> Open its UI
         </a>
       )}
-      <Button kind="danger" onClick={() => askToTearDown(framework)}>
+      <Button
+        kind="danger"
+        needs={acl("teardown_frameworks")}
+        onClick={() => askToTearDown(framework)}
+      >
         Tear down
       </Button>
     </>

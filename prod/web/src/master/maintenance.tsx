@@ -1,15 +1,17 @@
 import * as format from "../lib/format";
-import { hostAddress } from "../lib/hosts";
-import { get, send } from "../lib/http";
+import { hostAddress, hostName } from "../lib/hosts";
+import { get, send, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
+import { fieldError } from "../lib/refusal";
+import { acl } from "../lib/rights";
 import { href } from "../lib/route";
 import { ask, Button, perform } from "../ui/actions";
 import { HostName } from "../ui/columns";
 import { Input } from "../ui/fields";
 import { Icon } from "../ui/icons";
 import { Empty, Page, Status, Time } from "../ui/parts";
-import { Clipped, Column, LocalTable } from "../ui/table";
-import { links, Unavailability } from "./api";
+import { Clipped, Column, LocalTable, RemotePage } from "../ui/table";
+import { AgentRow, links, Unavailability } from "./api";
 import {
   AgentActions,
   Drain,
@@ -39,7 +41,9 @@ interface Row {
 }
 
 const SCHEDULE = "maintenance/schedule";
-const nameOf = ({ hostname, ip }: Machine) => [hostname, ip].filter(Boolean).join(" ");
+const SCHEDULES = acl("update_maintenance_schedules");
+const nameOf = ({ hostname = "", ip }: Machine) =>
+  [...new Set([hostName(hostname.toLowerCase()), ip])].filter(Boolean).join(" ");
 
 /** The API replaces the whole schedule, so this reads it just before. */
 async function changeSchedule(change: (windows: Window[]) => Window[]): Promise<void> {
@@ -48,11 +52,33 @@ async function changeSchedule(change: (windows: Window[]) => Window[]): Promise<
   await send("POST", SCHEDULE, { windows: kept });
 }
 
-function parseMachine(line: string): Machine {
-  const [hostname, ip, ...rest] = line.trim().split(/\s+/);
-  if (!ip || rest.length > 0) throw new Error(`Write a host name and an IP address: "${line}"`);
-  // An agent from `mesos init` registers with its address in place of its name.
-  return { hostname: hostname && hostAddress(hostname), ip };
+/** A schedule that names no agent's machine would do nothing. */
+async function findMachine(line: string): Promise<Machine> {
+  const words = line.trim().toLowerCase().split(/\s+/).map(hostAddress);
+  const { rows } = await get<RemotePage<AgentRow>>(
+    withQuery("ui/agents", { q: words[0], limit: 1000 }),
+  );
+  const ipOf = ({ address }: AgentRow) => address.replace(/:\d+$/, "");
+  const namesOf = (row: AgentRow) => [row.hostname.toLowerCase(), row.address, ipOf(row)];
+  const found = rows.find(
+    (row) => row.address && words.every((word) => namesOf(row).includes(word)),
+  );
+  if (!found) throw fieldError("machines", `No registered agent is at “${line.trim()}”.`);
+  return { hostname: found.hostname, ip: ipOf(found) };
+}
+
+function withWindow(
+  windows: Window[],
+  machines: Machine[],
+  unavailability: Unavailability,
+): Window[] {
+  const added = new Map(machines.map((machine) => [nameOf(machine), machine]));
+  const taken = windows
+    .flatMap((each) => each.machine_ids ?? [])
+    .find((each) => added.has(nameOf(each)));
+  if (taken)
+    throw fieldError("machines", `${nameOf(taken)} is scheduled already. Unschedule it first.`);
+  return [...windows, { machine_ids: [...added.values()], unavailability }];
 }
 
 function askToSchedule(): void {
@@ -63,8 +89,8 @@ function askToSchedule(): void {
         <Input
           name="machines"
           label="Machines"
-          hint="One on each line: the host name and the IP address, as on the agent's page."
-          placeholder="node1.example.com 10.0.0.1"
+          hint="One on each line: the name or the address, as on the agent's page."
+          placeholder="node1.example.com"
           lines={3}
           code
           required
@@ -78,16 +104,21 @@ function askToSchedule(): void {
     verb: "Schedule",
     done: "Scheduled the maintenance",
     run: async (input) => {
-      const lines = input("machines").split("\n");
+      const start = new Date(input("start")).getTime();
+      // The input has no seconds, so the present minute is allowed.
+      if (start < Date.now() - 60_000) throw fieldError("start", "This is in the past.");
+      const lines = input("machines")
+        .split("\n")
+        .filter((line) => line.trim());
+      const machines = await Promise.all(lines.map(findMachine));
       const hours = input("hours");
-      const added = {
-        machine_ids: lines.filter((line) => line.trim()).map(parseMachine),
-        unavailability: {
-          start: { nanoseconds: new Date(input("start")).getTime() * 1e6 },
-          duration: hours ? { nanoseconds: Math.round(Number(hours) * 3600) * 1e9 } : undefined,
-        },
+      if ((start + Number(hours) * 3.6e6) * 1e6 >= 2 ** 63)
+        throw fieldError("start", "It must end before 2262.");
+      const unavailability = {
+        start: { nanoseconds: start * 1e6 },
+        duration: hours ? { nanoseconds: Math.round(Number(hours) * 3600) * 1e9 } : undefined,
       };
-      await changeSchedule((windows) => [...windows, added]);
+      await changeSchedule((windows) => withWindow(windows, machines, unavailability));
     },
   });
 }
@@ -115,15 +146,15 @@ function MachineActions({ row: { machine, name, state } }: { row: Row }) {
       run: () => send("POST", "machine/down", [machine]),
     });
   return state === "down" ? (
-    <Button kind="small" onClick={bringUp}>
+    <Button kind="small" needs={acl("stop_maintenances")} onClick={bringUp}>
       Bring up
     </Button>
   ) : (
     <>
-      <Button kind="small" onClick={cancel}>
+      <Button kind="small" needs={SCHEDULES} onClick={cancel}>
         Unschedule
       </Button>{" "}
-      <Button kind="small danger" onClick={takeDown}>
+      <Button kind="small danger" needs={acl("start_maintenances")} onClick={takeDown}>
         Take down
       </Button>
     </>
@@ -200,7 +231,7 @@ export function MaintenancePage() {
     status.data &&
     rowsOf(schedule.data.windows ?? [], status.data.down_machines ?? []);
   const create = (
-    <Button kind="primary" onClick={askToSchedule}>
+    <Button kind="primary" needs={SCHEDULES} onClick={askToSchedule}>
       <Icon name="plus" /> Schedule maintenance
     </Button>
   );

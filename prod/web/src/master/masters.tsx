@@ -1,6 +1,7 @@
+import { useContext } from "preact/hooks";
 import * as format from "../lib/format";
 import { useLive } from "../lib/live";
-import { Card, Facts, Notice, Page, Status, Time, Tone, When } from "../ui/parts";
+import { Card, Facts, Notice, Page, Sight, Status, Time, Tone, When } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
 import { Member, Quorum, Summary } from "./api";
 
@@ -87,9 +88,11 @@ const COLUMNS: Column<Member>[] = [
 export function MastersPage() {
   const quorum = useLive<Quorum>("ui/quorum", { every: 5000 });
   const summary = useLive<Summary>("ui/summary", { gap: 5000 }).data;
+  // An old report would name a leader that has gone.
+  const error = useContext(Sight).doubt ?? quorum.error;
   return (
     <Page title="Masters">
-      <When loaded={quorum}>
+      <When loaded={error ? { error } : quorum}>
         {(data) => (
           <>
             <Health quorum={data} />

@@ -1,6 +1,8 @@
 import * as format from "../lib/format";
 import { get } from "../lib/http";
 import { useLive } from "../lib/live";
+import { fieldError } from "../lib/refusal";
+import { acl } from "../lib/rights";
 import { ask, Button } from "../ui/actions";
 import { Input } from "../ui/fields";
 import { Icon } from "../ui/icons";
@@ -33,7 +35,10 @@ async function checkNoQuota(name: string): Promise<void> {
   const { roles } = await get<{ roles: Role[] }>("roles");
   const quota = roles.find((role) => role.name === name)?.quota;
   if (Object.keys({ ...quota?.guarantee, ...quota?.limit }).length > 0) {
-    throw new Error("This role already has a quota. Change it with the Quota button in its row.");
+    throw fieldError(
+      "role",
+      "This role already has a quota. Change it with the Quota button in its row.",
+    );
   }
 }
 
@@ -146,11 +151,11 @@ const COLUMNS: Column<Role>[] = [
     cell: (role) => (
       <>
         {role.name !== "*" && (
-          <Button kind="small" onClick={() => askForQuota(role)}>
+          <Button kind="small" needs={acl("update_quotas")} onClick={() => askForQuota(role)}>
             Quota
           </Button>
         )}{" "}
-        <Button kind="small" onClick={() => askForWeight(role)}>
+        <Button kind="small" needs={acl("update_weights")} onClick={() => askForWeight(role)}>
           Weight
         </Button>
       </>
@@ -161,7 +166,7 @@ const COLUMNS: Column<Role>[] = [
 export function RolesPage() {
   const { data, error } = useLive<{ roles: Role[] }>("roles", { gap: 1000 });
   const create = (
-    <Button kind="primary" onClick={() => askForQuota()}>
+    <Button kind="primary" needs={acl("update_quotas")} onClick={() => askForQuota()}>
       <Icon name="plus" /> Set a quota
     </Button>
   );

@@ -80,9 +80,9 @@ function StatusHistory({ statuses }: { statuses: Update[] }) {
         {[...statuses].reverse().map((update) => (
           <li>
             <div class="line">
-              <Status state={update.state} />
+              <Status state={update.state} past />
               {update.healthy !== undefined && (
-                <Status state={update.healthy ? "healthy" : "unhealthy"} />
+                <Status state={update.healthy ? "healthy" : "unhealthy"} past />
               )}
               {update.reason && format.sentence(update.reason)}
               <span class="actions muted">{format.date(update.timestamp)}</span>

@@ -1,8 +1,9 @@
 import { ComponentChildren } from "preact";
 import { shortId, taskName } from "../lib/format";
 import { Params } from "../lib/http";
+import { acl } from "../lib/rights";
 import { useParam } from "../lib/route";
-import { Empty, Page, Status, Time } from "../ui/parts";
+import { Empty, Filtered, Page, Status, Time } from "../ui/parts";
 import { Clipped, Column, RemoteTable } from "../ui/table";
 import { links, TaskRow } from "./api";
 import { agentColumn, amountColumn, frameworkColumn } from "./resources";
@@ -83,24 +84,26 @@ export function TaskTable(props: {
   const [shown] = useParam(`${prefix}show`, phase);
   const ended = shown === "ended";
   return (
-    <RemoteTable
-      title={props.title ?? "Tasks"}
-      titled={!!props.title}
-      prefix={prefix}
-      source="ui/tasks"
-      where={{ ...where, phase }}
-      facet={phase ? undefined : { key: "phase", initial: "active", always: ["active", "ended"] }}
-      columns={columnsFor(ended, where)}
-      sort={ended ? "-updated" : "-started"}
-      maxRows={props.maxRows}
-      empty={
-        props.empty ?? (
-          <Empty title="No tasks">
-            Create an app in Marathon or a job in Chronos, or run <code>mesos-execute</code>.
-          </Empty>
-        )
-      }
-    />
+    <Filtered by={acl("view_tasks")}>
+      <RemoteTable
+        title={props.title ?? "Tasks"}
+        titled={!!props.title}
+        prefix={prefix}
+        source="ui/tasks"
+        where={{ ...where, phase }}
+        facet={phase ? undefined : { key: "phase", initial: "active", always: ["active", "ended"] }}
+        columns={columnsFor(ended, where)}
+        sort={ended ? "-updated" : "-started"}
+        maxRows={props.maxRows}
+        empty={
+          props.empty ?? (
+            <Empty title="No tasks">
+              Create an app in Marathon or a job in Chronos, or run <code>mesos-execute</code>.
+            </Empty>
+          )
+        }
+      />
+    </Filtered>
   );
 }
 

@@ -7,7 +7,7 @@ import { LogLine, LogQuery, LogStream } from "../lib/log_stream";
 import { useParam } from "../lib/route";
 import { Button } from "./actions";
 import { COLOR_CODES } from "./file";
-import { Card, Children, Empty, Pending, Search, Tabs } from "./parts";
+import { Card, Children, Empty, Pending, Search, Seen, Tabs } from "./parts";
 
 export interface Source {
   task: string;
@@ -118,6 +118,10 @@ function useFiles(sources: Source[], query: LogQuery): File[] {
   return files;
 }
 
+/** With the flag "u", it ignores the case of all letters, as the hosts do. */
+const patternOf = (search: string) =>
+  search ? new RegExp(`(${search.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&")})`, "iu") : undefined;
+
 /**
  * The first or the last lines of all files. Each file holds that many of its own, so none is
  * missing between them.
@@ -127,9 +131,10 @@ function merge(
   { since, search, limit }: LogQuery,
 ): { lines: Line[]; partial: boolean } {
   // The files are those of the previous search until the hosts have answered.
+  const pattern = patternOf(search);
   const all = files
     .flatMap((file) => (file.log.lines ?? []).map((line) => ({ ...line, file })))
-    .filter(({ text }) => text.toLowerCase().includes(search.toLowerCase()));
+    .filter(({ text }) => pattern?.test(text) ?? true);
   all.sort((a, b) => a.time - b.time);
   return {
     lines: since ? all.slice(0, limit) : all.slice(-limit),
@@ -199,7 +204,7 @@ export function MergedOutput({ sources, children }: Children & { sources: Source
   const query = useMemo(() => ({ since, until, search, limit }), [since, until, search, limit]);
   const files = useFiles(sources, query);
   for (const { log } of files) log.following = following;
-  const pattern = search ? new RegExp(`(${search.replace(/[^\w\s]/g, "\\$&")})`, "i") : undefined;
+  const pattern = patternOf(search);
   const { lines, partial } = useMemo(() => {
     const chosen = files.filter((file) => stream === "both" || file.stream === stream);
     return merge(chosen, query);
@@ -254,9 +259,11 @@ export function MergedOutput({ sources, children }: Children & { sources: Source
       ) : (files.length === 0 || unread.length > 0) && sources.length > 0 ? (
         <Pending />
       ) : (
-        <Empty title={search || since || until ? "No line matches" : "No output"}>
-          New output appears here as it is written.
-        </Empty>
+        <Seen doubt={files.find(({ log }) => log.error)?.log.error}>
+          <Empty title={search || since || until ? "No line matches" : "No output"}>
+            New output appears here as it is written.
+          </Empty>
+        </Seen>
       )}
     </Card>
   );

@@ -42,30 +42,32 @@ export function Seen(props: Children & { doubt?: HttpError; partial?: boolean })
   return <Sight.Provider value={sight}>{props.children}</Sight.Provider>;
 }
 
-/** A server filters these lists by the right that they need. */
-export function Filtered({ by, children }: Children & { by?: Need }) {
+/** A server filters these lists by a right. `title` is for a whole page. */
+export function Filtered({ by, title, children }: Children & { by?: Need; title?: string }) {
   const extent = useExtent(by);
   const { doubt } = useContext(Sight);
-  if (!extent) return <Pending error={doubt} />;
-  if (extent !== "none") return <Seen partial={extent === "some"}>{children}</Seen>;
-  return (
+  if (extent && extent !== "none") return <Seen partial={extent === "some"}>{children}</Seen>;
+  const card = (
     <Card>
-      <Blank title={NOT_ALLOWED}>An administrator can give you the right.</Blank>
+      <Pending
+        error={extent ? new HttpError("An administrator can give you the right.", 403) : doubt}
+      />
     </Card>
   );
+  return title ? <Page title={title}>{card}</Page> : card;
 }
 
-const NOT_ALLOWED = "You are not allowed to see this";
-
-export function Status({ state, tone = toneOf(state) }: { state: string; tone?: Tone }) {
-  const text = format.sentence(state);
-  const mayHaveEnded = (tone === "good" || tone === "busy") && !/^Succe/.test(text);
+/** A `past` state is a record, which stays true while the server is away. */
+export function Status(props: { state: string; tone?: Tone; past?: boolean }) {
+  const text = format.sentence(props.state);
+  const { tone = toneOf(props.state), past = /^Succe/.test(text) } = props;
+  const mayHaveEnded = (tone === "good" || tone === "busy") && !past;
   return useContext(Sight).doubt && mayHaveEnded ? (
     <span class="status idle" title={`Last known: ${text}`}>
       Unknown
     </span>
   ) : (
-    <span class={`status ${tone}`}>{text}</span>
+    <span class={`status ${tone} ${past ? "past" : ""}`}>{text}</span>
   );
 }
 
@@ -210,7 +212,7 @@ export function Pending({ error }: { error?: HttpError }) {
       </div>
     );
   }
-  const refused = error.status === 403 ? NOT_ALLOWED : "This cannot be shown";
+  const refused = error.status === 403 ? "You are not allowed to see this" : "This cannot be shown";
   return (
     <Blank title={error.transient ? "Waiting for the server" : refused}>
       {format.stopped(error.message)} {error.transient && "This page keeps trying."}

@@ -5,7 +5,7 @@ import { withQuery } from "../lib/http";
 import { useEach } from "../lib/live";
 import { useParam } from "../lib/route";
 import { Chart, COLORS } from "./chart";
-import { Meter, Notice, Tabs } from "./parts";
+import { Card, Meter, Notice, Pending, Tabs } from "./parts";
 
 /** A key is absent if it was not measured. */
 export type Measures = Record<string, number | undefined>;
@@ -62,6 +62,12 @@ export function RealUsage({ sources }: { sources: string[] | undefined }) {
   const reports = present.data ?? [];
   const points = timeline(past.data ?? [], reports);
   const { total: totals, load } = reports[0] ?? {};
+  if (present.error?.status === 403)
+    return (
+      <Card title="Real usage">
+        <Pending error={present.error} />
+      </Card>
+    );
   const cards = CHARTS.map(([title, key, lineKey, lineName, text]) => {
     const [area = [], line = []] = [key, lineKey].map((name) =>
       points.map(([, samples]) => sum(samples, name) ?? null),

@@ -1,11 +1,11 @@
 /** A form's request: its progress, and the server's refusal at the fields that it concerns. */
 
 import { createContext, RefObject } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useContext, useEffect, useRef, useState } from "preact/hooks";
 import { refresh } from "../lib/events";
 import { HttpError, toError } from "../lib/http";
 import { inPageTerms, Problem, problemsOf } from "../lib/refusal";
-import { Notice, toast } from "./parts";
+import { Notice, Sight, toast } from "./parts";
 
 /** The errors of a form's inputs, by their names. */
 export const FieldErrors = createContext<Record<string, string | undefined>>({});
@@ -63,7 +63,10 @@ export function useRequest(): Request {
 
 function labelsOf(form?: HTMLFormElement | null): Record<string, string> {
   const label = ({ labels }: Control) => labels?.[0]?.textContent?.trim() ?? "";
-  return Object.fromEntries(controlsOf(form).map((control) => [control.name, label(control)]));
+  const keys = ({ name, dataset }: Control) => [name, dataset.field ?? name];
+  return Object.fromEntries(
+    controlsOf(form).flatMap((control) => keys(control).map((key) => [key, label(control)])),
+  );
 }
 
 /** The refusal with its causes as one text, for a place without fields. */
@@ -116,6 +119,7 @@ export function Footer(props: {
   onCancel: () => void;
 }) {
   const { request, obstacle } = props;
+  const { doubt } = useContext(Sight);
   const [tried, setTried] = useState(false);
   const late = tried && request.busy;
   const verb = obstacle ? `${props.verb} anyway` : props.verb;
@@ -138,7 +142,7 @@ export function Footer(props: {
         </button>
         <button
           class={`button ${props.danger ? "destructive" : "primary"}`}
-          disabled={request.busy || props.disabled}
+          disabled={request.busy || props.disabled || !!doubt}
         >
           {verb}
         </button>
