@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/json/writer.h"
+#include "core/base/mutation.h"
 #include "core/base/text/table.h"
 #include "core/cli/disagreements.h"
 #include "core/protocol/api/json.h"
@@ -135,12 +136,21 @@ class Problems {
   std::vector<Problem> problems_;
 };
 
+// Full disks keep a leader from storing changes, but not from leading.
+bool LacksOnlySpace(const client::Quorum& quorum) {
+  return quorum.status == "unavailable" && quorum.phase == "leading" &&
+         !Mutated(NamedBug("cli.full_disk_hides_leader")) &&
+         std::ranges::all_of(quorum.problems, [](const auto& problem) {
+           return problem.severity != "critical" || problem.kind == "disk full";
+         });
+}
+
 // Whether `report` shows that a master leads. One that does not vote knows only
 // which master ZooKeeper has elected, and that master knows better.
 bool ShowsLeader(const StatusReport& report,
                  const std::vector<StatusReport>& reports) {
   const client::Quorum quorum = report.Decoded();
-  if (quorum.status == "unavailable") return false;
+  if (quorum.status == "unavailable") return LacksOnlySpace(quorum);
   if (Leads(report)) return true;
   return quorum.epoch > 0 &&
          std::ranges::none_of(reports, [&](const StatusReport& other) {
@@ -178,7 +188,9 @@ std::string Headline(const std::vector<StatusReport>& reports,
   const uint64_t voters = quorum.voters;
   absl::StrAppend(&line, "; the log has ", voters,
                   voters == 1 ? " member" : " members");
-  if (quorum.tolerates) {
+  if (LacksOnlySpace(quorum)) {
+    absl::StrAppend(&line, ", and lacks disk space");
+  } else if (quorum.tolerates) {
     const uint64_t tolerates = *quorum.tolerates;
     absl::StrAppend(&line, ", and tolerates ",
                     tolerates == 0 ? "no" : absl::StrCat(tolerates),
@@ -286,12 +298,15 @@ const char* ToString(Health health) {
   return kNames[static_cast<int>(health)];
 }
 
-Health HealthOf(const std::vector<StatusReport>& reports) {
+bool HasOneLeader(const std::vector<StatusReport>& reports) {
   const StatusReport* best = BestOf(reports);
-  if (best == nullptr || !ShowsLeader(*best, reports) ||
-      IsCritical(DisagreementsOf(reports))) {
+  return best != nullptr && ShowsLeader(*best, reports) &&
+         !IsCritical(DisagreementsOf(reports));
+}
+
+Health HealthOf(const std::vector<StatusReport>& reports) {
+  if (!HasOneLeader(reports) || LacksOnlySpace(BestOf(reports)->Decoded()))
     return Health::kUnavailable;
-  }
   return Problems(reports).any_but_notes() ? Health::kDegraded
                                            : Health::kHealthy;
 }

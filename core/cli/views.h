@@ -18,9 +18,11 @@ using State = mesos::v1::master::Response::GetState;
 
 enum class Health { kHealthy, kDegraded, kUnavailable };
 
+// Whether the masters form one cluster under one leader. `reports` covers all
+// masters.
+bool HasOneLeader(const std::vector<StatusReport>& reports);
 // Returns the health that the leader reports, or kDegraded if a master does not
-// respond or reports a problem. kUnavailable if no master leads, or if they do
-// not form one cluster under one leader. `reports` covers all masters.
+// respond or reports a problem. kUnavailable unless HasOneLeader.
 Health HealthOf(const std::vector<StatusReport>& reports);
 const char* ToString(Health health);
 

@@ -130,7 +130,9 @@ std::optional<Part> SurveyZooKeeper(Session& session) {
   return ZooKeeperPart(url->servers, survey->views(), anchor);
 }
 
-State AddMastersAndAgents(Session& session, std::vector<Part>& parts) {
+// Returns nothing unless a leader has answered.
+std::optional<State> AddMastersAndAgents(Session& session,
+                                         std::vector<Part>& parts) {
   const auto reports = SurveyMasters(session);
   // A login that only Marathon and Chronos know says nothing about the masters.
   if (client::IsDenied(reports.status())) {
@@ -144,7 +146,7 @@ State AddMastersAndAgents(Session& session, std::vector<Part>& parts) {
   }
   parts.push_back(reports.ok() ? MastersPart(*reports)
                                : UnavailablePart("masters", reports.status()));
-  if (parts.back().health == Health::kUnavailable) return {};
+  if (!reports.ok() || !HasOneLeader(*reports)) return {};
   absl::StatusOr<State> state = FetchState(session);
   if (!state.ok()) {
     parts.push_back(UnavailablePart("agents", state.status()));
@@ -257,10 +259,10 @@ void ShowStatus(Session& session) {
   session.Parse({kStatusUsage});
   const std::optional<Part> zookeeper = SurveyZooKeeper(session);
   std::vector<Part> parts;
-  const State state =
-      session.HasMaster() ? AddMastersAndAgents(session, parts) : State();
-  const bool has_leader =
-      !parts.empty() && WorstHealth(parts) != Health::kUnavailable;
+  std::optional<State> of_leader;
+  if (session.HasMaster()) of_leader = AddMastersAndAgents(session, parts);
+  const bool has_leader = of_leader.has_value();
+  const State state = std::move(of_leader).value_or(State());
   if (has_leader) AddSettingsNotes(session, parts.front());
   // ZooKeeper's trouble comes first, because it may cause that of the masters.
   if (zookeeper) {

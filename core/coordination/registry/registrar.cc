@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
+#include "core/log/node/write_room.h"
 
 namespace quorate::registry {
 namespace {
@@ -25,6 +26,11 @@ Registrar::Options Fit(Registrar::Options options,
   return options;
 }
 
+std::string DescribeFullDisks(const log::WriteRoom& room) {
+  return absl::StrCat("too few masters can store changes (", room.members,
+                      "); make space for their --work_dir");
+}
+
 }  // namespace
 
 Registrar::Registrar(io::Environment& environment, Options options,
@@ -36,6 +42,8 @@ Registrar::Registrar(io::Environment& environment, Options options,
       on_leader_(std::move(on_leader)),
       on_vote_(std::move(on_vote)),
       elects_itself_(log_options.builtin_election),
+      address_(log_options.address.ToString()),
+      max_bytes_on_reserve_(log::MaxBytesOnReserve(log_options)),
       log_(std::make_unique<log::LogNode>(environment, std::move(log_options),
                                           this)) {}
 
@@ -59,8 +67,9 @@ void Registrar::LimitFetch() {
   fetch_timer_ = environment_.clock().RunAfter(options_.fetch_timeout, [this] {
     // Get the explanation first; it is gone after resigning.
     const log::LogStatus status = log_->status();
-    // No restart brings missing changes back.
-    if (status.need == log::LogStatus::Need::kMissingChanges)
+    // No restart brings missing changes back, or makes space.
+    if (status.need == log::LogStatus::Need::kMissingChanges ||
+        DependsOnFullDisks())
       return LimitFetch();
     // An introduction that is under way would answer Aborted.
     const OnRecovered recovered = std::exchange(recovered_, nullptr);
@@ -117,7 +126,31 @@ void Registrar::Apply(Operation operation, OnApplied done) {
     return done(absl::ResourceExhaustedError(
         "too many changes of the registry are waiting"));
   }
+  if (const absl::Status room = CheckRoom(bytes); !room.ok()) return done(room);
   Enqueue(std::move(operation), std::move(done));
+}
+
+absl::Status Registrar::CheckRoom(size_t bytes) const {
+  using Kind = log::WriteRoom::Kind;
+  const log::WriteRoom room = log::WriteRoomOf(log_->status(), address_);
+  if (room.kind == Kind::kNotLimited ||
+      (room.kind == Kind::kReserve &&
+       queued_bytes_ + bytes <= max_bytes_on_reserve_) ||
+      Mutated(NamedBug("registry.appends_without_room")))
+    return absl::OkStatus();
+  return absl::ResourceExhaustedError(DescribeFullDisks(room));
+}
+
+bool Registrar::DependsOnFullDisks() const {
+  return log::WriteRoomOf(log_->status(), address_).kind !=
+         log::WriteRoom::Kind::kNotLimited;
+}
+
+std::string Registrar::WriteObstacle() const {
+  if (storing_.empty() && parts_.empty()) return "";
+  const log::WriteRoom room = log::WriteRoomOf(log_->status(), address_);
+  return room.kind == log::WriteRoom::Kind::kNone ? DescribeFullDisks(room)
+                                                  : "";
 }
 
 void Registrar::Enqueue(Operation operation, OnApplied done) {
@@ -166,15 +199,28 @@ void Registrar::StoreBatch() {
 }
 
 void Registrar::Store(const Batch& batch) {
-  store_timer_ = environment_.clock().RunAfter(options_.store_timeout, [this] {
-    OnStored(absl::DeadlineExceededError(
-        "the registry could not be written in time: no quorum of the masters "
-        "has it on disk"));
-  });
+  LimitStore(environment_.clock().Now() + options_.store_timeout);
   log_->Append(batch.SerializeAsString(),
                [this](absl::StatusOr<uint64_t> position) {
                  OnStored(position.status());
                });
+}
+
+// The timeout lets another master try, but full disks would stop that one too.
+// It therefore counts from the last time that they were seen.
+void Registrar::LimitStore(io::Instant deadline) {
+  io::Clock& clock = environment_.clock();
+  const io::Duration pause =
+      std::min(deadline - clock.Now(), options_.store_timeout / 4);
+  store_timer_ = clock.RunAfter(pause, [this, &clock, deadline] {
+    if (DependsOnFullDisks() &&
+        !Mutated(NamedBug("registry.full_disk_times_out")))
+      return LimitStore(clock.Now() + options_.store_timeout);
+    if (clock.Now() < deadline) return LimitStore(deadline);
+    OnStored(absl::DeadlineExceededError(
+        "the registry could not be written in time: no quorum of the masters "
+        "has it on disk"));
+  });
 }
 
 void Registrar::OnStored(const absl::Status& status) {
@@ -193,10 +239,12 @@ void Registrar::OnStored(const absl::Status& status) {
 }
 
 // No snapshot precedes the introduction, so that it does not delay a failover.
+// Nor does one use up the reserve of full disks.
 bool Registrar::SnapshotDue() const {
   return acting_ &&
          operation_bytes_ >
-             std::max<uint64_t>(options_.snapshot_threshold, snapshot_bytes_);
+             std::max<uint64_t>(options_.snapshot_threshold, snapshot_bytes_) &&
+         !DependsOnFullDisks();
 }
 
 // No entry is in flight, so the state reflects all operations in the log.
@@ -216,8 +264,10 @@ void Registrar::StorePart() {
 void Registrar::OnPartStored(const absl::Status& status) {
   if (!status.ok()) return Lose(status);
   parts_.pop_front();
+  if (parts_.empty()) GiveUpOldEntries();
+  // The next operations make every replica discard an incomplete snapshot.
+  if (DependsOnFullDisks()) parts_.clear();
   if (!parts_.empty()) return StorePart();
-  GiveUpOldEntries();
   StoreNext();
 }
 

@@ -240,14 +240,17 @@ class Registrar final : public log::LogNode::Listener {
   // outcomes of RegistryState::Apply are durable. After Aborted (leadership was
   // lost) and DeadlineExceeded (store_timeout has passed) the outcome is
   // unknown. With FailedPrecondition (not leading), ResourceExhausted (too many
-  // are queued) and InvalidArgument (too large), the operation was not
-  // attempted and `done` runs inside the call.
+  // are queued, or disks are full) and InvalidArgument (too large), the
+  // operation was not attempted and `done` runs inside the call. No timeout
+  // counts the time in which a write waits for full disks.
   //
   // Fields that this release does not know are dropped, so that the log holds
   // nothing that its writer cannot read. Queued operations share one log entry.
   // They also wait for a snapshot that is being written, each entry of which
   // may take store_timeout.
   void Apply(Operation operation, OnApplied done);
+  // Names the full disks for which operations are waiting, or returns "".
+  std::string WriteObstacle() const;
 
   // The operations that wait for a log entry, and the limits on them.
   size_t queued() const { return queue_.size(); }
@@ -291,6 +294,9 @@ class Registrar final : public log::LogNode::Listener {
   void StoreNext();
   void StoreBatch();
   void Store(const Batch& batch);
+  void LimitStore(io::Instant deadline);
+  bool DependsOnFullDisks() const;
+  absl::Status CheckRoom(size_t bytes) const;
   void OnStored(const absl::Status& status);
   bool SnapshotDue() const;
   void BeginSnapshot();
@@ -309,6 +315,8 @@ class Registrar final : public log::LogNode::Listener {
   const OnVote on_vote_;
   std::function<void()> on_change_;
   const bool elects_itself_;  // True if the log uses its built-in election.
+  const std::string address_;
+  const uint64_t max_bytes_on_reserve_;
   RegistryState state_;
   uint64_t applied_ = 0;  // The last position that held a registry entry.
   // True if operations can be applied, because the log begins at 0 or a

@@ -4,8 +4,8 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "core/base/json/writer.h"
+#include "core/log/node/write_room.h"
 
 namespace quorate::framework_host {
 namespace {
@@ -20,8 +20,7 @@ std::vector<log::LogStatus::Peer> ReplicasOf(const std::string& address,
                       {.id = status.member_id,
                        .address = address,
                        .member = true,
-                       .state = full ? "disk full" : "ok",
-                       .appends_on_full_disk = status.appends_on_full_disk});
+                       .state = full ? "disk full" : "ok"});
   return status.peers;
 }
 
@@ -74,25 +73,14 @@ std::string ReplicasJson(const std::string& address, const log::LogNode* log,
 
 std::string WriteObstacle(const std::string& address, const log::LogNode* log,
                           bool may_use_last_room) {
-  size_t members = 0;
-  size_t with_room = 0;
-  bool any_full = false;
-  std::vector<std::string> unable;
-  for (const log::LogStatus::Peer& replica : ReplicasOf(address, log)) {
-    if (!replica.member) continue;
-    ++members;
-    const std::string& state = replica.state;
-    if (state == "ok" || state == "behind" || state == "damaged") continue;
-    if (replica.appends_on_full_disk) ++with_room;
-    any_full |= state == "disk full";
-    unable.push_back(absl::StrCat(replica.address, ": ", state));
-  }
-  const bool takes_deletions = 2 * (unable.size() - with_room) < members;
-  if (!any_full || 2 * unable.size() < members ||
-      (takes_deletions && may_use_last_room))
+  if (log == nullptr) return "";
+  using Kind = log::WriteRoom::Kind;
+  const log::WriteRoom room = log::WriteRoomOf(log->status(), address);
+  const bool takes_deletions = room.kind == Kind::kReserve;
+  if (room.kind == Kind::kNotLimited || (takes_deletions && may_use_last_room))
     return "";
   return absl::StrCat(
-      "Too few replicas can store changes (", absl::StrJoin(unable, "; "),
+      "Too few replicas can store changes (", room.members,
       "). Make space on the full disks, and start the replicas that are down.",
       takes_deletions ? " Deletions are still accepted." : "");
 }

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
+#include "core/log/node/write_room.h"
 #include "core/log/paxos/messages.h"
 #include "io/descriptor_shortage.h"
 
@@ -256,7 +257,8 @@ void LocalReplica::OnWrite(const MemberId& from, Write* write, bool is_alone,
 
 bool LocalReplica::AppendsOnFullDisk() const {
   return options_.appends_on_full_disk && persistence_.disk_full() &&
-         persistence_.free_bytes() > acceptor_->pending_bytes() &&
+         persistence_.free_bytes() >
+             acceptor_->pending_bytes() + 2 * MaxBytesOnReserve(options_) &&
          acceptor_->learned_upto() > last_unfit_;
 }
 

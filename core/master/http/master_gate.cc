@@ -156,25 +156,45 @@ bool IsForUsersChanges(const RouteRule& rule) {
          std::ranges::count(kOthers, rule.path) == 0;
 }
 
+// A change that was admitted just before the disks filled cannot be taken back.
+// Its client is told so, instead of waiting until there is space.
 class HoldingSink final : public http::Responder::Sink {
  public:
   HoldingSink(http::Responder inner, std::shared_ptr<void> held)
       : inner_(std::move(inner)), held_(std::move(held)) {}
 
-  void Send(Response response) override { inner_.Send(std::move(response)); }
+  void AnswerIfStuck(io::Clock& clock,
+                     const std::function<std::string()>& obstacle) {
+    constexpr io::Duration kInterval = std::chrono::seconds(2);
+    stuck_check_ = clock.RunAfter(kInterval, [this, &clock, obstacle] {
+      const std::string cause = obstacle();
+      if (cause.empty()) return AnswerIfStuck(clock, obstacle);
+      Send(Response::Text(503,
+                          cause + ". The request may still take effect then"));
+    });
+  }
+
+  void Send(Response response) override {
+    stuck_check_.Cancel();
+    if (!std::exchange(answered_, true)) inner_.Send(std::move(response));
+  }
   std::unique_ptr<http::Stream> StartStream(
       int status, http::Headers headers,
       std::optional<uint64_t> length) override {
+    stuck_check_.Cancel();
     return inner_.StartStream(status, std::move(headers), length);
   }
   std::unique_ptr<http::Stream> StartDocument(int status,
                                               http::Headers headers) override {
+    stuck_check_.Cancel();
     return inner_.StartDocument(status, std::move(headers));
   }
 
  private:
   http::Responder inner_;
   const std::shared_ptr<void> held_;
+  bool answered_ = false;
+  io::Timer stuck_check_;
 };
 
 }  // namespace
@@ -182,8 +202,10 @@ class HoldingSink final : public http::Responder::Sink {
 void MasterGate::NoteUserRequest(const std::string& request,
                                  http::Responder& responder) const {
   if (!begin_user_request) return;
-  responder = http::Responder(std::make_unique<HoldingSink>(
-      std::move(responder), begin_user_request(request)));
+  auto sink = std::make_unique<HoldingSink>(std::move(responder),
+                                            begin_user_request(request));
+  sink->AnswerIfStuck(context_.clock(), write_obstacle);
+  responder = http::Responder(std::move(sink));
 }
 
 MasterGate::MasterGate(Context& context)

@@ -36,6 +36,8 @@ class MasterGate final : public Gate {
 
   // See log::LogNode::BeginUserRequest. It may be null.
   std::function<std::shared_ptr<void>(const std::string&)> begin_user_request;
+  // See registry::Registrar::WriteObstacle. It is set with the former.
+  std::function<std::string()> write_obstacle;
 
  private:
   void NoteUserRequest(const std::string& request,

@@ -73,6 +73,7 @@ class Leadership final : public RegistryWriter,
 
   const LeadershipState& leadership_state() const { return leadership_state_; }
   log::LogNode& log() { return registrar_.log(); }
+  std::string WriteObstacle() const { return registrar_.WriteObstacle(); }
   // The other masters that --masters or ZooKeeper names now.
   std::vector<io::Endpoint> peers() const;
 
