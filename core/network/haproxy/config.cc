@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/network/discovery/service.h"
+#include "core/network/haproxy/backlogs.h"
 #include "core/network/haproxy/first_certificate.h"
 #include "core/network/haproxy/syntax.h"
 #include "core/network/haproxy/versions.h"
@@ -176,6 +177,7 @@ void AddProxies(const Grant& grant, const PortOptions& options,
   }
   if (exposure.bind.port == 0 && exposure.hosts.empty()) return;
   exposure.http = true;
+  if (exposure.balance.empty()) exposure.balance = "leastconn";
   const std::string name = ProxyName(first, exposure, config);
   config[name] = std::move(proxy);
 }
@@ -214,7 +216,7 @@ void UpdateServers(const std::string& name,
     if (proxy.servers.contains(server)) continue;
     if (proxy.retired.erase(server) == 0) {
       add("add server ", name, "/", ServerDefinition(server),
-          ProtocolOptions(proxy.options));
+          ProtocolOptions(proxy.options), WeightOption(proxy.exposure));
       add("enable health ", name, "/", ServerName(server));
       if (proxy.options.gets_every_client)
         add("add server ", name, "/",

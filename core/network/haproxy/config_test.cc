@@ -325,7 +325,8 @@ TEST(ConfigTest, OnlyLabelsChangeTheDefaultAlgorithm) {
         .config.at("a_10000")
         .exposure.balance;
   };
-  EXPECT_EQ(algorithm({}), "leastconn");
+  EXPECT_EQ(algorithm({}), "");
+  EXPECT_EQ(algorithm({{"HAPROXY_0_MODE", "http"}}), "leastconn");
   EXPECT_EQ(algorithm({{"HAPROXY_0_BALANCE", "roundrobin"}}), "roundrobin");
   EXPECT_EQ(algorithm({{"HAPROXY_0_BACKEND_HEAD", "balance {balance}"}}),
             "roundrobin");

@@ -327,8 +327,8 @@ void ReadMode(PortLabels& labels, const discovery::ServicePort& declared,
   const std::string balance =
       labels.Checked("BALANCE", IfInvalid::kIgnoreLabel, is_algorithm,
                      "roundrobin, leastconn, random, source or uri");
-  // The default spares a slow instance. Templates expect that of marathon-lb.
-  if (exposure.templates.empty()) exposure.balance = "leastconn";
+  // The default depends on the mode. Templates expect that of marathon-lb.
+  if (exposure.templates.empty()) exposure.balance.clear();
   if (!balance.empty()) exposure.balance = balance;
   const auto is_mode = [](absl::string_view text) {
     return text == "http" || text == "tcp";

@@ -9,6 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "core/network/addresses/public_address.h"
+#include "core/network/haproxy/backlogs.h"
 #include "core/network/haproxy/config.h"
 #include "core/network/haproxy/error_delay.h"
 #include "core/network/haproxy/first_certificate.h"
@@ -441,7 +442,7 @@ void RenderServers(TemplateContext context, const Proxy& proxy,
     context.server = server;
     if (!RenderTemplate("BACKEND_SERVER_OPTIONS", context, text)) {
       Line(text, "server ", ServerDefinition(server, CheckOptions(context)),
-           ProtocolOptions(proxy.options));
+           ProtocolOptions(proxy.options), WeightOption(proxy.exposure));
     }
     ++context.server_number;
   }
@@ -472,7 +473,8 @@ void RenderProxy(const std::string& name, const Proxy& proxy,
                    exposure.bind.port, " }");
   // This skips the other rules, which the successor applies.
   if (hands_over) Line(text, "http-request allow", handed_over);
-  Line(text, "balance ", exposure.balance);
+  Line(text, "balance ",
+       SparesBacklogs(exposure) ? "roundrobin" : exposure.balance);
   // Servers can be added at run time only to a consistent hash.
   if (exposure.balance == "source" || exposure.balance == "uri") {
     Line(text, "hash-type consistent");

@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
 #include "core/network/discovery/service.h"
 #include "core/network/haproxy/saved_config.h"
 
@@ -58,8 +59,10 @@ void Updater::SetCertificates(const PublicCertificates& certificates,
 }
 
 void Updater::SetCrowded(bool crowded) {
-  clients.crowded = crowded;
-  if (services_ != nullptr) Step();
+  if (Mutated(NamedBug("haproxy.idle_visitors_stay"))) return;
+  if (std::exchange(clients.crowded, crowded) != crowded &&
+      services_ != nullptr)
+    Step();
 }
 
 BuiltConfig Updater::Build() {

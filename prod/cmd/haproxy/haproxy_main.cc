@@ -277,7 +277,7 @@ struct Lifecycle {
     reporter->SetHttps(updater.has_https());
     reporter->OnSettled(services);
     prober->OnSettled(services, updater.running());
-    if (health) health->Wake();
+    if (health) health->OnSettled(updater.running());
   }
 
   // Tells the apps of a taken port before the program ends, or their

@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/network/haproxy/health.h"
 
 namespace quorate::prod {
@@ -62,6 +63,7 @@ void HealthFlag::OnListing(const std::string& output, uint64_t changes) {
   JudgeCrowding(output);
   // Only further polls can end the report.
   if (crowding_state_.full) empty_at_.reset();
+  SpareBacklogs(output);
   EndDeadSessions(output);
   PollAfter(pause);
   if (after_listing_) AwaitNotice(std::exchange(after_listing_, nullptr));
@@ -78,6 +80,20 @@ void HealthFlag::JudgeCrowding(const std::string& output) {
   if (state != before) on_crowding(state);
 }
 
+// A call that crosses a reload fails, and the next one makes up for it.
+void HealthFlag::SpareBacklogs(const std::string& info) {
+  if (awaits_backlogs_) return;
+  const std::vector<std::string> commands = backlogs_.NextCommands(info);
+  if (commands.empty()) return;
+  awaits_backlogs_ = true;
+  backlog_call_ = CallMasterCli(loop_, haproxy_.socket_path(),
+                                "@1 " + absl::StrJoin(commands, ";@1 "),
+                                [this](const auto& result) {
+                                  awaits_backlogs_ = false;
+                                  backlogs_.Judge(result.value_or(""));
+                                });
+}
+
 void HealthFlag::PollAfter(io::Duration pause) {
   poll_ = loop_->RunAfter(pause, [this] {
     empty_at_ == haproxy_.changes() && follows_marathon_()
@@ -86,7 +102,8 @@ void HealthFlag::PollAfter(io::Duration pause) {
   });
 }
 
-void HealthFlag::Wake() {
+void HealthFlag::OnSettled(const haproxy::Config& running) {
+  backlogs_.SetConfig(running);
   if (empty_at_ && empty_at_ != haproxy_.changes()) Poll();
 }
 

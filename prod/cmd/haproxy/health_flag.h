@@ -1,6 +1,6 @@
 // Keeps the answer of HAProxy's health URL up to date, and ends the sessions of
 // dead servers (core/network/haproxy/health.h). Its polls also count the
-// connections.
+// connections, for crowding.h and backlogs.h.
 
 #ifndef QUORATE_PROD_CMD_HAPROXY_HEALTH_FLAG_H_
 #define QUORATE_PROD_CMD_HAPROXY_HEALTH_FLAG_H_
@@ -12,6 +12,7 @@
 #include <string>
 #include <utility>
 
+#include "core/network/haproxy/backlogs.h"
 #include "core/network/haproxy/crowding.h"
 #include "core/network/haproxy/health.h"
 #include "prod/cmd/haproxy/managed_haproxy.h"
@@ -35,7 +36,7 @@ class HealthFlag {
   std::function<void(haproxy::Crowding::State)> on_crowding;
 
   // HAProxy may have new servers.
-  void Wake();
+  void OnSettled(const haproxy::Config& running);
 
   // Fails the URL for good. Calls `done` at once if nobody probes it, and
   // otherwise when they have had time to notice.
@@ -48,6 +49,7 @@ class HealthFlag {
   void PollAfter(io::Duration pause);
   void AwaitNotice(const std::function<void()>& done);
   void JudgeCrowding(const std::string& output);
+  void SpareBacklogs(const std::string& info);
   void EndDeadSessions(const std::string& servers);
 
   EventLoop* const loop_;
@@ -55,6 +57,9 @@ class HealthFlag {
   const std::function<bool()> follows_marathon_;
   haproxy::Crowding crowding_;
   haproxy::Crowding::State crowding_state_;
+  haproxy::Backlogs backlogs_;
+  std::unique_ptr<io::Job> backlog_call_;
+  bool awaits_backlogs_ = false;
   haproxy::Fitness fitness_;
   std::optional<bool> fit_;
   bool probed_ = false;

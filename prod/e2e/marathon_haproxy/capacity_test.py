@@ -47,29 +47,39 @@ class CapacityTest(BridgeTest):
         self.assertEqual(settings.get(initial_window_size), 1 << 20)
 
     def test_a_slow_instance_gets_few_requests(self):
-        for port, mode in zip(self.ports, ("http", "tcp")):
-            self.put(mode, port, instances=3, MODE=mode)
-            slow = min(self.await_service(port, 3))
-            (self.folder / f"hang.{slow}").touch()
+        def count_stuck(port, slow):
             stuck = 0
-            for _ in range(30):
+            for _ in range(15):
                 client, instance = self.start_work(port)
                 stuck += instance == slow
                 while instance != slow and client.recv(4096):
                     pass
                 if instance != slow:
                     client.close()
-            self.assertLess(stuck, 5, mode)
+            return stuck
+
+        for port, mode in zip(self.ports, ("http", "tcp")):
+            self.put(mode, port, instances=3, MODE=mode)
+            slow = min(self.await_service(port, 3))
+            (self.folder / f"hang.{slow}").touch()
+            await_true("it is spared", lambda: count_stuck(port, slow) == 0)
+            (self.folder / f"hang.{slow}").unlink()
+            await_true("they take turns again", lambda: len(
+                {fetch(port).json["port"] for _ in range(3)}) == 3)
 
     def test_an_instance_that_fails_at_once_does_not_attract_requests(self):
-        self.put("web", self.ports[0], instances=3)
-        failing, *busy = self.await_service(self.ports[0], 3)
+        for port, mode in zip(self.ports, ("http", "tcp")):
+            self.put(mode, port, instances=3, MODE=mode)
+            self.check_failing_instance(port)
+
+    def check_failing_instance(self, service):
+        failing, *busy = self.await_service(service, 3)
         (self.folder / f"fail.{failing}").touch()
 
         def burst_is_shared():
             for port in busy:
                 (self.folder / f"hang.{port}").touch()
-            work = [self.start_work(self.ports[0]) for _ in range(12)]
+            work = [self.start_work(service) for _ in range(12)]
             for port in busy:
                 (self.folder / f"hang.{port}").unlink()
             for client, port in work:

@@ -1,0 +1,83 @@
+#include "core/network/haproxy/backlogs.h"
+
+#include <gtest/gtest.h>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace quorate::haproxy {
+namespace {
+
+constexpr char kBusyInfo[] = "\nCurrConns: 9\n";
+constexpr char kIdleInfo[] = "\nCurrConns: 0\n";
+
+struct StatRow {
+  int connections = 0;
+  int weight = 100;
+  const char* status = "UP";
+};
+
+std::string StatisticsOf(const std::vector<StatRow>& rows) {
+  std::string text = "# pxname,svname,qcur,qmax,scur\n";
+  for (size_t i = 0; i < rows.size(); ++i) {
+    absl::StrAppend(&text, "a,s", i, ",0,0,", rows[i].connections,
+                    ",,,,,,,,,,,,,", rows[i].status, ",", rows[i].weight,
+                    ",1,0\n");
+  }
+  return text;
+}
+
+Proxy ProxyOfThree(const char* balance) {
+  Proxy proxy;
+  proxy.exposure.balance = balance;
+  proxy.servers = {{"10.0.0.1", 1}, {"10.0.0.2", 1}, {"10.0.0.3", 1}};
+  return proxy;
+}
+
+TEST(BacklogsTest, OnlyAMinorityFarAboveTheMedianIsSpared) {
+  const std::pair<std::vector<StatRow>, const char*> cases[] = {
+      {{{4}, {0}, {0}}, "set weight a/s0 1;"},
+      {{{3}, {0}, {0}}, ""},
+      {{{33}, {10}, {9}}, ""},
+      {{{0}, {50}, {50}}, ""},  // The first one fails at once.
+      {{{0}, {0}, {50}, {50}}, ""},
+      {{{50}, {0}, {0, 100, "DOWN"}}, ""},
+      {{{50, 1}, {0}, {0}}, ""},
+      {{{0, 1}, {0}, {0}}, "set weight a/s0 100;"},
+      {{{50, 1}, {0}, {0, 100, "MAINT"}}, "set weight a/s0 100;"}};
+  for (const auto& [rows, changes] : cases) {
+    Backlogs backlogs;
+    backlogs.SetConfig(
+        {{"a", ProxyOfThree("")}, {"b", ProxyOfThree("roundrobin")}});
+    backlogs.Judge(StatisticsOf(rows));
+    EXPECT_EQ(absl::StrJoin(backlogs.NextCommands(kBusyInfo), ";"),
+              absl::StrCat(changes, "show stat a 4 -1"))
+        << StatisticsOf(rows);
+  }
+}
+
+TEST(BacklogsTest, AnIdleHaproxyIsAskedOnlyUntilItsWeightsAreRestored) {
+  Backlogs backlogs;
+  backlogs.SetConfig({{"a", ProxyOfThree("")}});
+  EXPECT_EQ(backlogs.NextCommands(kIdleInfo).size(), 0);
+  backlogs.Judge(StatisticsOf({{0, 1}, {0}, {0}}));
+  EXPECT_EQ(backlogs.NextCommands(kIdleInfo).size(), 2);
+  backlogs.Judge(StatisticsOf({{0}, {0}, {0}}));
+  EXPECT_EQ(backlogs.NextCommands(kIdleInfo).size(), 0);
+}
+
+TEST(BacklogsTest, ManyBackendsAreAskedInTurn) {
+  Config config;
+  for (int i = 0; i < 50; ++i) config[absl::StrCat(i)] = ProxyOfThree("");
+  Backlogs backlogs;
+  backlogs.SetConfig(config);
+  std::set<std::string> asked;
+  for (const size_t count : {32, 50}) {
+    for (const std::string& command : backlogs.NextCommands(kBusyInfo))
+      asked.insert(command);
+    EXPECT_EQ(asked.size(), count);
+  }
+}
+
+}  // namespace
+}  // namespace quorate::haproxy
