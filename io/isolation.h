@@ -137,6 +137,7 @@ struct ContainerUsage {
   // The kernel has killed a process of the container itself, not of a child,
   // for lack of memory. See Isolation::survives_oom_kill for what follows.
   bool out_of_memory = false;
+  uint64_t oom_kills = 0;  // The number of those kills.
   // With `out_of_memory`: the container was within its own limit.
   bool host_out_of_memory = false;
 };

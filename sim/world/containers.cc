@@ -64,6 +64,7 @@ struct HostContainers::Container {
   uint64_t memory_bytes = 0;  // Its own.
   // Set after an OOM kill, to the memory that was in use then.
   std::optional<uint64_t> out_of_memory;
+  uint64_t oom_kills = 0;
   // One of the two.
   std::unique_ptr<Script> script;
   Process* process = nullptr;
@@ -307,7 +308,15 @@ absl::StatusOr<io::ContainerInfo> HostContainers::Launch(
       host_, trial ? *trial : spec,
       Script::Callbacks{
           [this, id = spec.id](int status) { OnEnded(id, status); },
-          [this, id = spec.id](uint64_t bytes) { Allocate(id, bytes); }});
+          [this, id = spec.id](uint64_t bytes) { Allocate(id, bytes); },
+          [this, &own = *container](uint64_t bytes) {
+            if (UsageOf(own).memory_bytes + bytes <=
+                own.limits.memory_bytes.value_or(UINT64_MAX))
+              return;
+            if (!own.survives_oom_kill) return Allocate(own.info.id, bytes);
+            own.out_of_memory = own.limits.memory_bytes;
+            ++own.oom_kills;
+          }});
   running_[spec.id] = std::move(container);
   return info;
 }
@@ -363,6 +372,7 @@ io::ContainerUsage HostContainers::UsageOf(const Container& container) const {
   usage.threads = usage.processes;
   usage.memory_rss_bytes = usage.memory_bytes;
   usage.out_of_memory = container.out_of_memory.has_value();
+  usage.oom_kills = container.oom_kills;
   usage.memory_peak_bytes = container.out_of_memory.value_or(0);
   return usage;
 }
@@ -382,6 +392,7 @@ void HostContainers::Allocate(const std::string& id, uint64_t bytes) {
   Container* owner = victim;
   while (owner != limited && owner->nested) owner = FindRunning(owner->parent);
   owner->out_of_memory = limited->limits.memory_bytes;
+  ++owner->oom_kills;
   host_.world().Note(host_.name(), "out of memory", id);
   if (owner != victim && owner->survives_oom_kill) return OnEnded(id, SIGKILL);
   host_.world().After(

@@ -140,6 +140,9 @@ int Script::RunAtOnce(absl::string_view words) {
   } else if (absl::ConsumePrefix(&words, "allocate ")) {
     if (!absl::SimpleAtoi(words, &megabytes)) return 1;
     callbacks_.on_allocated(megabytes << 20);
+  } else if (absl::ConsumePrefix(&words, "burst ")) {
+    if (!absl::SimpleAtoi(words, &megabytes)) return 1;
+    callbacks_.on_child_allocated(megabytes << 20);
   } else if (absl::ConsumePrefix(&words, "fill ")) {
     const std::pair<absl::string_view, absl::string_view> parts =
         absl::StrSplit(words, ' ');

@@ -9,6 +9,7 @@
 //   trap '' TERM       ignores that signal
 //   test -e PATH, touch PATH, rm PATH      relative to the working directory
 //   allocate MB        uses that much more memory
+//   burst MB           a child process uses that much for a moment
 //   fill MB PATH       appends that much to a file
 //
 // Any other word fails as a shell would: status 127.
@@ -48,6 +49,7 @@ class Script {
     std::function<void(int wait_status)> on_ended;
     // May stop the script, as the kernel's OOM killer would.
     std::function<void(uint64_t bytes)> on_allocated;
+    std::function<void(uint64_t bytes)> on_child_allocated;
   };
 
   // Begins after kForkCost. `spec.arguments` are {"sh", "-c", SCRIPT}.

@@ -153,6 +153,8 @@ void CommandTask::Resume() {
   runner().Resume();
   if (!record().abandoned()) runner().CatchUp(LastStatus());
   OnStarted();
+  // The previous agent has reported these. A failure means that it has ended.
+  context_.containerizer.Statistics(container_id(), &oom_kills_).IgnoreError();
   if (service_) runner().Announce();  // Its last report may have been lost.
   Save();  // The previous agent may have died before it wrote the record.
 }
@@ -160,6 +162,7 @@ void CommandTask::Resume() {
 void CommandTask::OnStarted() {
   if (runner().ended()) return;
   restored_ = false;
+  oom_kills_ = 0;
   UseImageHealth();
   PrepareStandIn();
   listener()->OnStarted();
@@ -223,6 +226,20 @@ bool CommandTask::OnProcessExited(const Termination& termination) {
   if (!service_->OnExited(termination)) return false;
   restored_ = exited_ = false;
   return true;
+}
+
+void CommandTask::OnOomKills(uint64_t count) {
+  const auto* launch = context_.containerizer.Find(container_id());
+  if (count <= oom_kills_ || restored_ || !launch->isolation.survives_oom_kill)
+    return;
+  const uint64_t added = count - std::exchange(oom_kills_, count);
+  announces_oom_kill_ = true;
+  runner().Announce(absl::StrCat(
+      "The kernel killed ",
+      added == 1 ? "a process" : absl::StrCat(added, " processes"),
+      " for lack of memory, and the container goes on; raise its memory limit, "
+      "or free memory on the host"));
+  announces_oom_kill_ = false;
 }
 
 // A backup must not find a writer that it has not frozen.
@@ -387,6 +404,8 @@ absl::StatusOr<ContainerConfig> CommandTask::SessionConfig(CommandInfo command,
 void CommandTask::SendUpdate(TaskStatus status) {
   status.set_uuid(context_.environment.random().UuidBytes());
   status.set_source(TaskStatus::SOURCE_EXECUTOR);
+  if (std::exchange(announces_oom_kill_, false))
+    status.set_reason(TaskStatus::REASON_CONTAINER_LIMITATION_MEMORY);
   if (service_) {
     service_->OnUpdate(status, record().task().has_health_check());
   } else if (runner().progress().down() && !runner().ended()) {

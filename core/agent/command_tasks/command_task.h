@@ -58,6 +58,11 @@ class CommandTask final : public executor::RecordedTask {
   void OnLaunchFailed(const absl::Status& why);
   void OnExited(const Termination& termination);
 
+  // The running container has had `count` OOM kills. A service outlives them,
+  // so new ones are reported as TASK_RUNNING, with the reason
+  // REASON_CONTAINER_LIMITATION_MEMORY.
+  void OnOomKills(uint64_t count);
+
   bool restarts_in_place() const { return service_ != nullptr; }
   // Precedes OnExited: at once for such a task, and for any other if its
   // cleanup is slow. Returns true if a restart will follow instead.
@@ -127,6 +132,8 @@ class CommandTask final : public executor::RecordedTask {
   // Too many updates wait for the framework; `retry_` holds the newest.
   bool refused_ = false;
   io::Timer retry_;
+  uint64_t oom_kills_ = 0;  // Those of the running process that are reported.
+  bool announces_oom_kill_ = false;          // During that call of SendUpdate.
   std::unique_ptr<ServiceProcess> service_;  // May be null.
   io::Instant paused_until_ = io::Instant::min();
 };

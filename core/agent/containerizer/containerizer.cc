@@ -687,12 +687,13 @@ std::vector<std::string> Containerizer::Running() const {
 }
 
 absl::StatusOr<mesos::v1::ResourceStatistics> Containerizer::Statistics(
-    const std::string& id) const {
+    const std::string& id, uint64_t* oom_kills) const {
   const Container* const container = Lookup(id);
   if (container == nullptr || container->phase != Phase::kRunning) {
     return NotRunning(id);
   }
   ASSIGN_OR_RETURN(const auto usage, environment_.containers().Usage(id));
+  if (oom_kills != nullptr) *oom_kills = usage.oom_kills;
   const ContainerConfig& config = container->launch.config;
   mesos::v1::ResourceStatistics statistics = ToStatistics(
       config, usage, DiskUsage(id), environment_.clock().WallNow());

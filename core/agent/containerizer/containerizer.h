@@ -122,9 +122,10 @@ class Containerizer {
   bool IsLive(const std::string& id) const;
   // Sorted, so that a parent precedes its children.
   std::vector<std::string> Running() const;
-  // NotFound if the container is not running.
+  // NotFound if the container is not running. Also stores the number of its OOM
+  // kills in `oom_kills`, unless that is null.
   absl::StatusOr<mesos::v1::ResourceStatistics> Statistics(
-      const std::string& id) const;
+      const std::string& id, uint64_t* oom_kills = nullptr) const;
 
   // True if the launch of this top-level container, or of one within it, has
   // recently failed with launch_spec::UnfitHostError.

@@ -1,5 +1,6 @@
 #include "core/agent/http/usage_history.h"
 
+#include "core/agent/command_tasks/command_task.h"
 #include "core/base/json/writer.h"
 
 namespace quorate::agent {
@@ -36,8 +37,11 @@ void UsageHistory::MeasureSome() {
     unmeasured_.pop_back();
     const Executor* executor = workload_().FindExecutor(key.second, key.first);
     if (executor == nullptr) continue;
-    const auto usage = containerizer_.Statistics(executor->run->container_id);
+    uint64_t oom_kills = 0;
+    const auto usage =
+        containerizer_.Statistics(executor->run->container_id, &oom_kills);
     if (!usage.ok()) continue;  // It is starting or ending.
+    if (executor->command_task) executor->command_task->OnOomKills(oom_kills);
     meter_.Add(*executor, *usage);
     Series& series = series_[key];
     if (series.user != executor->user) series = {.user = executor->user};

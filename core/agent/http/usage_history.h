@@ -29,7 +29,7 @@ class UsageHistory {
   static constexpr size_t kMaxExecutors = 5000;
 
   // The references outlive the object. Sampling begins after kInterval, and
-  // also feeds `meter`.
+  // also feeds `meter`, and tells command tasks about their OOM kills.
   UsageHistory(io::Clock& clock, const Containerizer& containerizer,
                std::function<const Workload&()> workload, UsageMeter& meter);
 

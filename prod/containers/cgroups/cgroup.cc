@@ -236,17 +236,18 @@ std::vector<pid_t> Cgroup::Processes(bool with_children) const {
   return ProcessesIn(paths_.Directories().front(), with_children);
 }
 
-bool Cgroup::HadOomKill() const {
-  if (paths_.memory.empty()) return false;
+uint64_t Cgroup::OomKills() const {
+  if (paths_.memory.empty()) return 0;
+  uint64_t kills = 0;
   const bool v2 = paths_.IsV2(paths_.memory);
   for (const std::string& cgroup : Tree(paths_.memory, false)) {
     // A v2 counter includes the cgroups below, and so the child containers.
     if (v2 && cgroup == paths_.memory) continue;
     const std::string events =
         ReadCgroupFile(cgroup, v2 ? "memory.events" : "memory.oom_control");
-    if (CgroupNumber(events, "oom_kill") > 0) return true;
+    kills += CgroupNumber(events, "oom_kill");
   }
-  return false;
+  return kills;
 }
 
 void Cgroup::Measure(io::ContainerUsage* usage) const {
@@ -286,7 +287,8 @@ void Cgroup::MeasureMemory(io::ContainerUsage* usage) const {
       ReadCgroupFile(memory, v2 ? "memory.current" : "memory.usage_in_bytes"));
   usage->memory_peak_bytes = CgroupNumber(
       ReadCgroupFile(memory, v2 ? "memory.peak" : "memory.max_usage_in_bytes"));
-  usage->out_of_memory = HadOomKill();
+  usage->oom_kills = OomKills();
+  usage->out_of_memory = usage->oom_kills > 0;
   usage->host_out_of_memory =
       usage->out_of_memory && !ReachedMemoryLimit(memory, v2);
 }

@@ -54,8 +54,9 @@ class Cgroup {
   // The cgroup's processes. Those of child containers are included only if
   // `with_children` is set.
   std::vector<pid_t> Processes(bool with_children) const;
-  // Whether the kernel killed a process of this container, not of a child.
-  bool HadOomKill() const;
+  // The processes of this container, not of a child, that the kernel killed.
+  uint64_t OomKills() const;
+  bool HadOomKill() const { return OomKills() > 0; }
   bool measures_cpu() const {
     return !paths_.unified.empty() || !paths_.cpuacct.empty();
   }
