@@ -170,17 +170,16 @@ bool ComposeBuilds::RebuildForHosts(const compose::Translation& translation) {
   return true;
 }
 
-std::string ComposeBuilds::QueryOfSources(
+std::map<std::string, std::string> ComposeBuilds::SourcesOf(
     const compose::Translation& translation) const {
-  std::string query;
+  std::map<std::string, std::string> sources;
   for (const json::Value& app : translation.apps) {
     const auto record = records_.find(
         std::string(app["container"]["docker"]["image"].AsString()));
     if (record != records_.end())
-      absl::StrAppend(&query, "sources", app["id"].AsString(), "=",
-                      record->second, "&");
+      sources.emplace(app["id"].AsString(), record->second);
   }
-  return query;
+  return sources;
 }
 
 }  // namespace quorate::cli::commands

@@ -43,8 +43,9 @@ class ComposeBuilds {
   // Follows the lookup of the new images, and builds those again that are for
   // another architecture than the hosts'. Returns whether there were any.
   bool RebuildForHosts(const compose::Translation& translation);
-  // The parameters that make Marathon record the sources of the images.
-  std::string QueryOfSources(const compose::Translation& translation) const;
+  // What Marathon records as the sources of the images, by the services' ids.
+  std::map<std::string, std::string> SourcesOf(
+      const compose::Translation& translation) const;
 
  private:
   // Empty unless `image` is the result of a build of this project.

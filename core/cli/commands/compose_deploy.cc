@@ -1,6 +1,7 @@
 #include "core/cli/commands/compose_deploy.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -97,14 +98,25 @@ absl::StatusOr<json::Value> AskThroughFailover(Session& session,
   }
 }
 
-std::string QueryOfOrigins(const compose::Translation& translation) {
-  std::string query =
-      absl::StrCat("translation=", compose::kTranslationName, "&");
+std::vector<std::string> BuiltServices(
+    const compose::Translation& translation) {
+  std::vector<std::string> ids;
   for (const json::Value& app : translation.apps) {
     if (translation.built_images.contains(
             std::string(app["container"]["docker"]["image"].AsString())))
-      absl::StrAppend(&query, "built=", app["id"].AsString(), "&");
+      ids.emplace_back(app["id"].AsString());
   }
+  return ids;
+}
+
+// A Marathon of 3.5 takes these lists only in the URL, where about 45 fit.
+std::string QueryOfOrigins(const std::vector<std::string>& built,
+                           const std::map<std::string, std::string>& sources) {
+  std::string query;
+  for (const std::string& id : built)
+    absl::StrAppend(&query, "built=", id, "&");
+  for (const auto& [id, record] : sources)
+    absl::StrAppend(&query, "sources", id, "=", record, "&");
   return query;
 }
 
@@ -309,6 +321,8 @@ void ComposeDeploy::InspectCluster() {
       {.target = absl::StrCat(answers::kProjectsPath, "/",
                               compose::IdSegment(project_.name))}));
   cluster.shared_paths = answers::ToVector(facts.shared_paths());
+  takes_lists_in_body_ =
+      std::ranges::count(facts.features(), answers::kListsInBodyFeature) > 0;
   cluster.restart_as_written.clear();
   if (!facts.projects().empty()) {
     const auto& ids = facts.projects(0).restart_as_written();
@@ -440,10 +454,12 @@ std::vector<Definition> ComposeDeploy::Definitions() {
   }
   // An image can settle an error, such as a route without a port.
   if (!print_ && !translation_.image_questions.empty()) {
-    LookUpImages(session_, group, translation_, dry_run_, options_);
+    LookUpImages(session_, group, translation_,
+                 dry_run_ && source_request_.empty(), options_);
     if (builds_.RebuildForHosts(translation_)) {
       translate();
-      LookUpImages(session_, group, translation_, dry_run_, options_);
+      LookUpImages(session_, group, translation_,
+                   dry_run_ && source_request_.empty(), options_);
     }
     builds_.BuildLocalNames();
     translate();
@@ -501,11 +517,14 @@ DefinitionFile ComposeDeploy::Request(std::vector<Definition> services,
   const std::string id = "/" + compose::IdSegment(project_.name);
   const std::string path = answers::kProjectsPath + id;
   moves_marathon_ = MustMoveMarathon(session_, translation_);
-  file.target = absl::StrCat(
-      path, QueryOfVerifiedRoute(options), QueryOfOrigins(translation_),
-      builds_.QueryOfSources(translation_),
-      options_.replace_volumes ? "replaceVolumes=true&" : "",
-      moves_marathon_ ? "movesMarathon=true&" : "");
+  const std::vector<std::string> built = BuiltServices(translation_);
+  const auto sources = builds_.SourcesOf(translation_);
+  file.target =
+      absl::StrCat(path, QueryOfVerifiedRoute(options),
+                   "translation=", compose::kTranslationName, "&",
+                   takes_lists_in_body_ ? "" : QueryOfOrigins(built, sources),
+                   options_.replace_volumes ? "replaceVolumes=true&" : "",
+                   moves_marathon_ ? "movesMarathon=true&" : "");
   if (!source_request_.empty())
     absl::StrAppend(&file.target,
                     "sourceRequest=", http::PercentEncode(source_request_),
@@ -530,6 +549,8 @@ DefinitionFile ComposeDeploy::Request(std::vector<Definition> services,
     out.Put("removeOrphans", remove_orphans_);
     out.PutIfSet("commit", commit_);
     WriteComposeFiles(session_, project_, out);
+    if (takes_lists_in_body_)
+      out.PutIfSet("built", built).PutIfSet("sources", sources);
   });
   return file;
 }

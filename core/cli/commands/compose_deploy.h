@@ -32,6 +32,8 @@ class ComposeDeploy {
   // The user has named no file. Translate then fails or asks before other files
   // replace those of the deployed project.
   void GuessesFiles() { guesses_files_ = true; }
+  // As --service does.
+  void Select(const std::string& service) { load_.services.push_back(service); }
   bool with_dependencies() const { return load_.with_dependencies; }
   const compose::Project& project() const { return project_; }
 
@@ -57,7 +59,6 @@ class ComposeDeploy {
   bool has_consent() const { return has_consent_; }
   bool has_imports() const { return !translation_.imports.empty(); }
   bool has_jobs() const;
-  bool is_of_follower() const { return !source_request_.empty(); }
 
  private:
   void PlacePins();
@@ -83,6 +84,7 @@ class ComposeDeploy {
   bool has_asked_for_imports_ = false;
   bool moves_marathon_ = false;
   bool has_consent_ = false;
+  bool takes_lists_in_body_ = true;      // False for a Marathon of 3.5.
   std::optional<bool> has_keyed_names_;  // Set once a master has told.
 
   compose::Report report_;

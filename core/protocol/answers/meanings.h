@@ -15,6 +15,9 @@ class Verdict;
 class Volume;
 
 inline constexpr char kProjectsPath[] = "/v2/quorate/projects";
+// In ProjectList::features: the routes of a project take lists of its services
+// in the body. Before 4.0 they take them in the URL.
+inline constexpr char kListsInBodyFeature[] = "lists-in-body";
 
 // The step of a drain in which all kills have begun.
 inline constexpr char kStoppingStep[] = "waiting for the tasks to stop";

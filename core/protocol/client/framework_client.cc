@@ -54,7 +54,8 @@ absl::Status ErrorOf(int status, const Refusal& body) {
                       text::Escaped(Explain(path, error)));
     }
   }
-  if (!body.deployments.empty()) return absl::AbortedError(message);
+  if (!body.deployments.empty())
+    return WithLock(absl::AbortedError(message), body.deployments[0].id);
   if (message.empty()) message = absl::StrCat("HTTP status ", status);
   if (status == 404) return absl::NotFoundError(message);
   if (MeansUnavailable(status)) return absl::UnavailableError(message);
@@ -107,6 +108,12 @@ absl::StatusOr<json::Value> Interpret(
       response->body.empty() && response->status / 100 == 2
           ? json::Value()
           : json::Parse(response->body);
+  if (response->status == 414) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        server.Address(), " refuses the request's URL as too long (414); ",
+        "shorten the names in it, or upgrade ", service.name,
+        " if it is older than this command"));
+  }
   if (!body.ok() && response->status < 500 && response->status != 403) {
     return wrong_program(
         absl::StrCat(" answered ", response->status, " without JSON"));
