@@ -25,6 +25,7 @@ class MarathonTest(unittest.TestCase):
     MASTER_FLAGS: tuple[str, ...] = ()
     AGENT_FLAGS: tuple[str, ...] = ()
     FRAMEWORKS: tuple[str, ...] = ("marathon",)
+    STORES_SECRETS = False
     cluster: local.LocalCluster
     port: int
 
@@ -36,7 +37,7 @@ class MarathonTest(unittest.TestCase):
             new_folder(), RUNFILES / "prod",
             local.Layout(
                 masters=1, base_port=base, marathon_port=cls.port,
-                chronos_port=base + 8,
+                chronos_port=base + 8, secrets=cls.STORES_SECRETS,
                 master_flags=("--allocation_interval=50ms", *cls.MASTER_FLAGS),
                 agent_flags=("--executor_reregistration_timeout=15secs",
                              *cls.AGENT_FLAGS)),

@@ -13,6 +13,7 @@
 #include "core/network/discovery/watcher.h"
 #include "core/network/haproxy/certificate_copy.h"
 #include "core/network/haproxy/cluster_union.h"
+#include "core/network/haproxy/crowding.h"
 #include "core/network/haproxy/prober.h"
 #include "core/network/haproxy/reporter.h"
 #include "core/network/haproxy/route_map.h"
@@ -107,6 +108,7 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
         probed_(node, clock_),
         prober_(clock_, probed_, reporter_) {
     node.bridge_ = self_;
+    if (node.connections) PollConnections();
     if (node.certificate_life > io::Duration())
       reporter_.certificates.push_back(
           {clock_.WallNow() + node.certificate_life, "/site.pem",
@@ -144,6 +146,16 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
     const discovery::Services* served =
         old_watcher_ ? clusters_.Update(cluster, all) : &all;
     if (served != nullptr) updater_.Update(*served);
+  }
+
+  void PollConnections() {
+    poll_ = clock_.RunAfter(std::chrono::seconds(1), [this] {
+      const haproxy::Crowding::State state = crowding_.Judge(
+          absl::StrCat("\nCurrConns: ", node_.connections()), clock_.Now());
+      reporter_.SetFull(state.full);
+      updater_.SetCrowded(state.crowded);
+      PollConnections();
+    });
   }
 
   absl::Status CanListen(const io::Endpoint&) override {
@@ -206,6 +218,8 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
   io::Random& random_;
   bool busy_ = false;
   io::Timer timer_;
+  haproxy::Crowding crowding_{haproxy::Settings().max_connections};
+  io::Timer poll_;
   ClusterUnion clusters_;
   haproxy::Updater updater_;
   discovery::Watcher watcher_;
@@ -260,6 +274,7 @@ std::set<io::Endpoint> HaproxyNode::Backend::Enabled() const {
 }
 
 void HaproxyNode::Load(absl::string_view config) {
+  loaded_ = std::string(config);
   backend_of_host_ = BackendsOfHosts(config);
   backends_.clear();
   Backend* backend = nullptr;

@@ -33,6 +33,8 @@ class HaproxyNode final : public Node {
   // The servers that get a request to port 80 for "/" of this virtual host.
   std::set<io::Endpoint> ServersOfHost(const std::string& host) const;
   int reloads() const { return reloads_; }
+  // The configuration that was last loaded.
+  const std::string& loaded() const { return loaded_; }
   // Calls the public hook "PROJECT/SECRET". Returns whether that is accepted.
   bool CallHook(const std::string& call);
 
@@ -51,6 +53,9 @@ class HaproxyNode final : public Node {
   std::function<void()> on_change;
   // Whether a probe of this server succeeds. If unset, all do.
   std::function<bool(const io::Endpoint&)> reaches;
+  // If set, the program polls HAProxy's open connections from its next start
+  // on.
+  std::function<uint64_t()> connections;
 
  private:
   class Bridge;
@@ -70,6 +75,7 @@ class HaproxyNode final : public Node {
   std::map<std::string, Backend> backends_;
   std::map<std::string, std::string> backend_of_host_;
   std::string saved_;
+  std::string loaded_;
   std::string boot_id_;  // In which the model was started.
   int reloads_ = 0;
   std::weak_ptr<Bridge*> bridge_;  // Expires with the program.

@@ -1,0 +1,266 @@
+"""Reaches each limit of docs/reference/limits.md on a project, and passes it.
+
+Most projects are deployed without instances, or in a dry run.
+"""
+
+import json
+import os
+import pathlib
+import shutil
+import tempfile
+import unittest
+from collections.abc import Callable
+from typing import Any
+
+from prod.e2e.harness.harness import HOST, await_true, new_folder
+from prod.e2e.images.registry import Registry, busybox_layer
+from prod.e2e.images.single_agent import isolate_or_skip
+from prod.e2e.marathon.fixture import MarathonTest
+
+Json = dict[str, Any]
+# Only a project with an instance gets versions.
+RUNNING: Json = {
+    "scale": 1, "network_mode": "none", "stop_grace_period": "0s",
+    "labels": {"QUORATE_DEPLOY_MIN_UPTIME_SECONDS": "0"}}
+
+
+def setUpModule() -> None:
+    isolate_or_skip()
+
+
+def named(prefix: str, count: int) -> list[str]:
+    return [f"{prefix}{number}" for number in range(count)]
+
+
+class LimitsTest(MarathonTest):
+    AGENT_FLAGS = ("--containerizers=docker,mesos",)
+    STORES_SECRETS = True
+    registry: Registry
+    image: str
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.registry = Registry(cls.cluster.folder / "registry")
+        cls.addClassCleanup(cls.registry.stop)
+        cls.image = cls.registry.push(
+            "web", [busybox_layer()], Cmd=["sleep", "600"])
+
+    def setUp(self) -> None:
+        self.folder = pathlib.Path(tempfile.mkdtemp(dir=self.cluster.folder))
+
+    def write(self, name: str, content: Any) -> str:
+        path = self.folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(
+            content if isinstance(content, str) else json.dumps(content))
+        return "./" + name
+
+    def service(self, **keys: Any) -> Json:
+        return {"image": self.image, "scale": 0, **keys}
+
+    def project(self, **keys: Any) -> Json:
+        """One service with these keys."""
+        return {"services": {"web": self.service(**keys)}}
+
+    def run_deploy(self, project: Any, *flags: str, status: int = 0) -> str:
+        self.write("compose.yaml", project)
+        storage = self.write("storage.conf", (
+            f'[storage]\ndriver="vfs"\ngraphroot="{self.folder}.graph"\n'
+            f'runroot="{self.folder}.run"\n'))
+        return self.mesos.but(cwd=self.folder, seconds=600)(
+            "deploy . --project=shop", *flags, status=status,
+            MESOS_MASTER=f"{HOST}:{self.cluster.layout.master_port(0)}",
+            CONTAINERS_STORAGE_CONF=self.folder / storage)
+
+    def check(self, limit: int, make: Callable[[int], Any], refusal: str,
+              *flags: str) -> None:
+        """`make` returns a project of a given size."""
+        self.run_deploy(make(limit), *flags)
+        self.assertIn(refusal,
+                      self.run_deploy(make(limit + 1), *flags, status=1))
+
+    def test_built_services(self) -> None:
+        shutil.copy("/bin/busybox", self.folder)
+        self.write("Dockerfile", 'FROM scratch\nCOPY busybox /\n'
+                   'CMD ["/busybox", "sleep", "600"]\n')
+
+        def make(count: int) -> Json:
+            services = {name: self.service(image="worker")
+                        for name in named("queue-worker-", count)}
+            services["queue-worker-0"].update(RUNNING, build=".")
+            return {"services": services}
+
+        self.check(500, make, "1 to 500 services", "--builder=buildah",
+                   f"--registry={self.registry.address}")
+        origins = self.get("/v2/quorate/projects/shop?embed=origins")[
+            "projects"][0]["origins"].values()
+        self.assertEqual(
+            sum(each["built"] and "@" in each["sources"] for each in origins),
+            500)
+
+    def test_services_with_images_of_their_own(self) -> None:
+        tags = (self.cluster.folder / "registry/data/docker/registry/v2"
+                / "repositories/web/_manifests/tags")
+        for name in named("t", 500):
+            shutil.copytree(tags / "latest", tags / name)
+        self.run_deploy({"services": {
+            name: self.service(image=f"{self.image}:{name}")
+            for name in named("t", 500)}})
+
+    def test_secrets(self) -> None:
+        self.check(100, lambda count: {
+            "services": {name: self.service(secrets=[name])
+                         for name in named("s", count)},
+            "secrets": {name: {"file": self.write(name, name)}
+                        for name in named("s", count)}}, "100 secrets")
+
+    def test_the_size_of_a_secret(self) -> None:
+        self.check(512 << 10, lambda size: {
+            **self.project(secrets=["key"]),
+            "secrets": {"key": {"file": self.write("key", "x" * size)}}},
+            "512 KiB")
+
+    def test_versions(self) -> None:
+        for number in range(11):
+            self.run_deploy(self.project(**RUNNING, environment={"N": number}))
+        project, = self.get("/v2/quorate/projects/shop")["projects"]
+        self.assertEqual(len(project["versions"]), 10)
+
+    def test_the_size_of_a_file(self) -> None:
+        self.check(1 << 20, lambda size: (
+            json.dumps(self.project()) + "\n#").ljust(size, "x"), "1 MiB")
+
+    def test_files(self) -> None:
+        self.check(2000, lambda count: self.project(env_file=[
+            self.write(name, "A=1") for name in named("env/", count - 1)]),
+            "2,000 files")
+
+    def test_values_and_bytes(self) -> None:
+        def repeating(item: str) -> Callable[[int], Json]:
+            self.write("base.yaml", {"services": {"base": self.service(
+                **{"x-data": json.loads(item)})}})
+            return lambda count: {"services": {
+                name: {"extends": {"file": "base.yaml", "service": "base"}}
+                for name in named("s", count)}}
+
+        # The rest of the project takes the place of one or two repeats.
+        self.check(98, repeating(json.dumps([0] * 2000)), "200,000 values",
+                   "--dry-run")
+        self.check(62, repeating(json.dumps("x" * (511 << 10))), "32 MiB",
+                   "--dry-run")
+
+    def test_levels_of_includes(self) -> None:
+        def make(levels: int) -> Json:
+            project = self.project()
+            for level in range(levels):
+                project = {"include": [self.write(f"{level}.yaml", project)]}
+            return project
+
+        self.check(16, make, "16 deep", "--dry-run")
+
+    def test_levels_of_defaults(self) -> None:
+        self.check(16, lambda levels: self.project(
+            environment={"A": "${B:-" * levels + "}" * levels}), "16",
+            "--dry-run")
+
+    def test_variables(self) -> None:
+        self.check(10_000, lambda count: self.project(env_file=self.write(
+            "env", "".join(name + "=1\n" for name in named("V", count)))),
+            "10,000 variables")
+
+    def test_the_ports_of_a_service(self) -> None:
+        self.check(256, lambda count: self.project(
+            ports=[f"{2000 + n}:{2000 + n}" for n in range(count)]),
+            "256 ports")
+
+    def test_the_ports_of_a_file(self) -> None:
+        def make(count: int) -> Json:
+            end = 2000 + count
+            ranges = [f"{first}-{min(first + 256, end) - 1}"
+                      for first in range(2000, end, 256)]
+            return {"services": {"s" + each: self.service(
+                ports=[f"{each}:{each}"]) for each in ranges}}
+
+        self.check(4096, make, "4,096 ports", "--dry-run")
+
+    def test_mounts(self) -> None:
+        self.check(100, lambda count: {
+            **self.project(volumes=[
+                f"{name}:/{name}" for name in named("v", count)]),
+            "volumes": dict.fromkeys(named("v", count))}, "100 items")
+
+    def test_host_paths(self) -> None:
+        shared = new_folder()
+        for name in named("d", 101):
+            (shared / name).mkdir()
+        self.check(100, lambda count: self.project(volumes=[
+            f"{shared}/{name}:/{name}" for name in named("d", count)]),
+            "100 items", "--dry-run")
+
+    def test_uploads(self) -> None:
+        self.check(64, lambda count: self.project(volumes=[
+            f"{self.write(name, name)}:/{name}:ro"
+            for name in named("f", count)]), "64")
+
+    def test_the_size_of_an_upload(self) -> None:
+        def make(size: int) -> Json:
+            (self.folder / "big").write_bytes(os.urandom(size))
+            return self.project(volumes=["./big:/big:ro"])
+
+        self.check(8 << 20, make, "8 MiB")
+
+    def test_the_entries_of_an_upload(self) -> None:
+        def make(count: int) -> Json:
+            for name in named("site/", count - 1):  # The directory counts.
+                self.write(name, "")
+            return self.project(volumes=["./site:/site:ro"])
+
+        self.check(4096, make, "4,096")
+
+    def test_private_files_of_an_upload(self) -> None:
+        def make(count: int) -> Json:
+            for name in named("keys/", count):
+                (self.folder / self.write(name, name)).chmod(0o600)
+            return self.project(volumes=["./keys:/keys:ro"])
+
+        self.check(32, make, "32 private files")
+
+    def test_steps(self) -> None:
+        self.check(16, lambda count: self.project(
+            scale=1, pre_start=[{"command": "true"}] * count), "16 steps",
+            "--dry-run")
+
+    def test_hooks(self) -> None:
+        for kind in ("post_start", "pre_stop"):
+            self.check(16, lambda count: self.project(
+                **{kind: [{"command": "true"}] * count}), "16")
+
+    def test_labels_for_traefik(self) -> None:
+        self.check(200, lambda count: self.project(expose=[80], labels={
+            "traefik.http.routers.a.rule": "Host(`a.test`)",
+            **{f"traefik.http.middlewares.{name}.compress": "true"
+               for name in named("m", count - 1)}}), "200 labels")
+
+    def test_a_service_outlives_a_child_beyond_its_memory(self) -> None:
+        self.run_deploy(self.project(
+            **RUNNING, mem_limit="32m", memswap_limit="32m",
+            command=["sh", "-c", "tail /dev/zero; sleep 600"]))
+        tasks = self.task_ids("shop/web")
+        for command in ("events", "why"):
+            await_true("the kill is shown", lambda: "killed a process" in
+                       self.mesos(command, "/shop/web"))
+        self.assertEqual(self.task_ids("shop/web"), tasks)
+
+    def test_networks(self) -> None:
+        self.check(8, lambda count: {
+            **self.project(networks=named("n", count)),
+            "networks": dict.fromkeys(named("n", count))}, "8")
+
+    def test_aliases(self) -> None:
+        self.check(16, lambda count: self.project(
+            networks={"default": {"aliases": named("a", count)}}), "16")
+
+
+if __name__ == "__main__":
+    unittest.main()
