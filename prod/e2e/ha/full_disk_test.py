@@ -23,7 +23,8 @@ class FullDiskTest(unittest.TestCase):
         self.disk.mkdir(parents=True)
         subprocess.run(["mount", "-n", "-t", "tmpfs", "-o", "size=400m", "none",
                         self.disk], check=True)
-        self.addCleanup(subprocess.run, ["umount", "-nl", self.disk], check=True)
+        self.addCleanup(
+            subprocess.run, ["umount", "-nl", self.disk], check=True)
         layout = local.Layout(masters=1, agents=1, secrets=True,
                               base_port=free_base_port(2))
         self.cluster = local.LocalCluster(folder, RUNFILES / "prod", layout)
