@@ -533,6 +533,9 @@ class Reporter {
     }
     if (!MajorityIsHere()) return StartMajority();
     if (!log_.voting && !log_.remedy.empty()) return log_.remedy;
+    // A restarted replica votes again on all that it had no space to store.
+    if (Metric("log/disk_full") > 0)
+      return "make space on the masters' full disks; an election may need it";
     return absl::StrCat(kWait,
                         ": enough masters run to elect one; if none leads "
                         "then, check /quorum on each of them");
@@ -544,7 +547,7 @@ class Reporter {
     const auto here = std::count_if(
         report_.members.begin(), report_.members.end(), [](const Member& m) {
           return m.votes && (GivesVotes(m) || m.state == "unknown" ||
-                             m.state == "not voting");
+                             m.state == "not voting" || m.state == "disk full");
         });
     return static_cast<size_t>(here) >= report_.quorum;
   }

@@ -322,6 +322,14 @@ TEST(QuorumReport, OfAFollower) {
         "no member leads", "enough masters run"},
        {[](Seen& seen) {
           seen.leadership_state.leader.reset();
+          seen.log.metrics["log/disk_full"] = 1;
+          seen.log.peers[1].protocol_version = 0;
+        },
+        "unavailable/unknown: critical no leader 10.0.0.1:5050, warning "
+        "disk full 10.0.0.1:5050, warning missing 10.0.0.3:5050,",
+        "knows no leader", "make space"},
+       {[](Seen& seen) {
+          seen.leadership_state.leader.reset();
           seen.log.peers[0].state = "silent";
           seen.log.peers[0].protocol_version = 0;
           seen.log.peers[1].protocol_version = 0;
