@@ -345,7 +345,7 @@ export const clusterWalks = {
   async waitingCommit() {
     await visit("projects/shop");
     await see("may have been rolled back since");
-    const link = main.getByRole("link", { name: "/shop/source.follower" });
+    const link = card("Problems").getByRole("link", { name: "/shop", exact: true });
     assert.match(await link.getAttribute("href"), /projects\/shop$/);
     await main.getByRole("button", { name: "Deploy the waiting commit" }).waitFor();
     await shoot("waiting commit");
@@ -441,9 +441,10 @@ export const clusterWalks = {
       .getByRole("table", { name: "Secrets" })
       .getByRole("row", { name: "shop/key" });
     await press("Delete", current);
-    await see("It is used by /shop/web", dialog);
-    await shoot("dialog delete secret");
     await press("Delete", dialog);
+    await see("is used by /shop/web", dialog);
+    await shoot("dialog delete secret");
+    await press("Delete anyway", dialog);
     await current.waitFor({ state: "detached" });
     await confirm("Restore");
     await confirm("Replace", { Value: value }, "Store", current);

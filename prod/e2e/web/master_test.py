@@ -59,10 +59,10 @@ class MasterTest(fixture.TeamsTest):
         self.addCleanup(self.cluster.agents[1].signal, signal.SIGCONT)
         self.cluster.agents[1].signal(signal.SIGSTOP)
         self.walk("oneOfTwoAgentsIsSilent", silent=silent["id"],
-                  other=other["id"], name=other["address"])
+                  other=other["id"], title=other["address"])
         await_true("it is unreachable", lambda: self.ask(
             "GET", "/ui/agents?state=unreachable")["total"], 180)
-        self.walk("unreachableAgent", agent=silent["id"], name=HOST)
+        self.walk("unreachableAgent", agent=silent["id"], title=HOST)
 
 
 if __name__ == "__main__":

@@ -145,19 +145,19 @@ export const masterWalks = {
     }
   },
 
-  async oneOfTwoAgentsIsSilent({ silent, other, name }) {
+  async oneOfTwoAgentsIsSilent({ silent, other, title }) {
     await visit(`agents/${silent}`);
     await see("does not answer", card("Problems"));
     await visit(`agents/${other}`);
-    await main.getByRole("heading", { name, exact: true }).waitFor();
+    await main.getByRole("heading", { name: title, exact: true }).waitFor();
     await seeStatus(/^Active/);
     await lacks("does not answer");
   },
 
-  async unreachableAgent({ agent, name }) {
+  async unreachableAgent({ agent, title }) {
     await visit(`agents/${agent}`);
     await seeStatus("Unreachable");
-    await main.getByRole("heading", { name, exact: true }).waitFor();
+    await main.getByRole("heading", { name: title, exact: true }).waitFor();
     await see("The masters stopped waiting for it");
     await shoot("unreachable agent");
   },
