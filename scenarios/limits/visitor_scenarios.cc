@@ -36,6 +36,9 @@ class VisitorSwarm {
 
   void Run() {
     balancer_.connections = [this] { return Connections(); };
+    balancer_.connections_of = [this](const io::Endpoint& server) {
+      return server == odd_server_ ? odd_connections_ : 10;
+    };
     RestartBalancer();
     Deploy();
     Visit();
@@ -61,8 +64,25 @@ class VisitorSwarm {
   void Step() {
     world_.RunFor(random_->Between(1s, 5min));
     if (plan_.at("failed-reloads") == 0) ExpectRoom();
+    CheckWeights();
     if (random_->Below(2) == 0 && plan_.at("restarts") != 0) RestartBalancer();
     if (random_->Below(2) == 0 && plan_.at("deployments") != 0) Deploy();
+  }
+
+  // One server becomes slow, or fails at once and so has no connections.
+  void CheckWeights() {
+    if (balancer_.failure_chance > 0) return;
+    const auto servers = balancer_.Weights(port_);
+    if (servers.size() != 3) return world_.Fail("a server is missing");
+    odd_server_ = std::next(servers.begin(), random_->Below(3))->first;
+    odd_connections_ = random_->Below(2) * 100;
+    world_.RunFor(5s);
+    for (const auto& [server, weight] : balancer_.Weights(port_)) {
+      const bool is_slow = server == odd_server_ && odd_connections_ > 0;
+      if (weight != (is_slow ? 1 : 100))
+        world_.Fail(absl::StrCat(is_slow ? "a slow" : "a quick",
+                                 " server has the weight ", weight));
+    }
   }
 
   void ExpectRoom() {
@@ -79,9 +99,9 @@ class VisitorSwarm {
 
   // A new port needs a reload, and fails its deployment if that fails.
   void Deploy() {
-    const sim::stack::Exit exit = site_.kiosk.Deploy(
-        site_.kiosk.Service("web", site_.kiosk.kForever,
-                            absl::StrCat("ports: ['", ++port_, ":80']")));
+    const sim::stack::Exit exit = site_.kiosk.Deploy(site_.kiosk.Service(
+        "web", site_.kiosk.kForever,
+        absl::StrCat("scale: 3, ports: ['", ++port_, ":80']")));
     if (balancer_.failure_chance == 0) site_.ExpectSuccess(exit);
   }
 
@@ -111,9 +131,12 @@ class VisitorSwarm {
   uint64_t visitors_ = 0;      // In each second.
   std::deque<uint64_t> open_;  // By the second of their arrival.
   uint64_t turned_away_ = 0;
+  io::Endpoint odd_server_;
+  uint64_t odd_connections_ = 0;
 };
 
-// Idle visitors do not fill a load balancer, and too many others are reported.
+// Idle visitors do not fill a load balancer, too many others are reported, and
+// only a slow server is spared.
 const Registration visitor_swarm({"Swarm.Visitors", nullptr, DrawVisitorPlan,
                                   [](sim::World& world, const sim::Plan& plan) {
                                     VisitorSwarm(world, plan).Run();

@@ -11,6 +11,7 @@
 #include "absl/strings/strip.h"
 #include "core/network/discovery/service.h"
 #include "core/network/discovery/watcher.h"
+#include "core/network/haproxy/backlogs.h"
 #include "core/network/haproxy/certificate_copy.h"
 #include "core/network/haproxy/cluster_union.h"
 #include "core/network/haproxy/crowding.h"
@@ -39,6 +40,11 @@ discovery::WatcherOptions OptionsFor(const std::vector<io::Endpoint>& marathons,
 
 io::Endpoint EndpointOf(const std::string& text) {
   return io::ParseEndpoint(text).value_or(io::Endpoint());
+}
+
+int WeightOfServer(const Words& definition) {
+  const auto word = std::ranges::find(definition, "weight");
+  return word == definition.end() ? 1 : std::stoi(*std::next(word));
 }
 
 // The backends that take all paths of their hosts, by host.
@@ -121,6 +127,7 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
       reporter_.SetHttps(updater_.has_https());
       reporter_.OnSettled(all);
       prober_.OnSettled(all, updater_.running());
+      backlogs_.SetConfig(updater_.running());
     };
     if (node.https) {
       challenges_.emplace(environment, *node.https);
@@ -150,10 +157,16 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
 
   void PollConnections() {
     poll_ = clock_.RunAfter(std::chrono::seconds(1), [this] {
-      const haproxy::Crowding::State state = crowding_.Judge(
-          absl::StrCat("\nCurrConns: ", node_.connections()), clock_.Now());
+      const std::string info =
+          absl::StrCat("\nCurrConns: ", node_.connections(), "\n");
+      const haproxy::Crowding::State state =
+          crowding_.Judge(info, clock_.Now());
       reporter_.SetFull(state.full);
       updater_.SetCrowded(state.crowded);
+      std::string output;
+      for (const std::string& command : backlogs_.NextCommands(info))
+        output += node_.Weigh(command);
+      backlogs_.Judge(output);
       PollConnections();
     });
   }
@@ -219,6 +232,7 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
   bool busy_ = false;
   io::Timer timer_;
   haproxy::Crowding crowding_{haproxy::Settings().max_connections};
+  haproxy::Backlogs backlogs_;
   io::Timer poll_;
   ClusterUnion clusters_;
   haproxy::Updater updater_;
@@ -288,9 +302,40 @@ void HaproxyNode::Load(absl::string_view config) {
     if (words[0] == "server") {
       backend->servers[words[1]] = EndpointOf(words.at(2));
       backend->enabled.insert(words[1]);
+      backend->weights[words[1]] = WeightOfServer(words);
     }
   }
   if (on_change) on_change();
+}
+
+std::map<io::Endpoint, int> HaproxyNode::Weights(int port) const {
+  std::map<io::Endpoint, int> weights;
+  for (const auto& [name, backend] : backends_) {
+    if (backend.port != port) continue;
+    for (const std::string& server : backend.enabled)
+      weights[backend.servers.at(server)] = backend.weights.at(server);
+  }
+  return weights;
+}
+
+// A reload may have removed the backend or the server.
+std::string HaproxyNode::Weigh(absl::string_view command) {
+  const Words words = absl::StrSplit(command, absl::ByAnyChar(" /"));
+  if (!backends_.contains(words.at(2))) return "No such proxy.\n";
+  Backend& backend = backends_.at(words[2]);
+  if (words[0] == "set") {
+    if (!backend.servers.contains(words.at(3))) return "No such server.\n";
+    backend.weights[words[3]] = std::stoi(words.at(4));
+    return "";
+  }
+  std::string rows;
+  for (const auto& [name, server] : backend.servers) {
+    absl::StrAppend(&rows, words[2], ",", name, ",,,", connections_of(server),
+                    std::string(13, ','),
+                    backend.enabled.contains(name) ? "UP," : "MAINT,",
+                    backend.weights.at(name), ",1\n");
+  }
+  return rows;
 }
 
 void HaproxyNode::Execute(absl::string_view command) {
@@ -305,6 +350,7 @@ void HaproxyNode::Execute(absl::string_view command) {
   }
   if (adds) {
     backend->second.servers[server] = EndpointOf(words.at(4));
+    backend->second.weights[server] = WeightOfServer(words);
   } else if (words[0] == "disable") {
     backend->second.enabled.erase(server);
   } else if (words[1] == "server") {

@@ -32,6 +32,8 @@ class HaproxyNode final : public Node {
   std::map<int, std::set<io::Endpoint>> Servers() const;
   // The servers that get a request to port 80 for "/" of this virtual host.
   std::set<io::Endpoint> ServersOfHost(const std::string& host) const;
+  // The weights of the servers of a service port.
+  std::map<io::Endpoint, int> Weights(int port) const;
   int reloads() const { return reloads_; }
   // The configuration that was last loaded.
   const std::string& loaded() const { return loaded_; }
@@ -56,6 +58,8 @@ class HaproxyNode final : public Node {
   // If set, the program polls HAProxy's open connections from its next start
   // on.
   std::function<uint64_t()> connections;
+  // The open connections of a server. It is set with the former.
+  std::function<uint64_t(const io::Endpoint&)> connections_of;
 
  private:
   class Bridge;
@@ -65,11 +69,14 @@ class HaproxyNode final : public Node {
     int port = 0;
     std::map<std::string, io::Endpoint> servers;  // By name.
     std::set<std::string> enabled;
+    std::map<std::string, int> weights;
   };
 
   ProgramFactory MakeFactory() override;
   void Load(absl::string_view config);
   void Execute(absl::string_view command);
+  // Runs a command of haproxy::Backlogs, and returns its output.
+  std::string Weigh(absl::string_view command);
 
   const std::vector<io::Endpoint> marathons_;
   std::map<std::string, Backend> backends_;
