@@ -19,6 +19,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/base/crypto/secret.h"
 #include "core/base/json/writer.h"
 #include "core/base/logging.h"
 #include "core/chronos/http/authorization.h"
@@ -68,7 +69,7 @@ absl::Status MissingJobError(const JobTable& table, absl::string_view name,
 }
 
 // An error is the caller's fault and becomes a 400, as in the original, or
-// a 403.
+// a 403. A condition of the caller's own that does not hold becomes a 409.
 using Result = absl::StatusOr<http::Response>;
 
 constexpr char kText[] = "text/plain; charset=utf-8";
@@ -127,9 +128,10 @@ http::Response NoContent() { return {.status = 204}; }
 
 http::Response ResponseOf(Result result) {
   if (result.ok()) return *std::move(result);
-  http::Response response =
-      ErrorResponse(absl::IsPermissionDenied(result.status()) ? 403 : 400,
-                    result.status().message());
+  const int status = absl::IsPermissionDenied(result.status()) ? 403
+                     : absl::IsAborted(result.status())        ? 409
+                                                               : 400;
+  http::Response response = ErrorResponse(status, result.status().message());
   std::set<std::string> codes;
   if (const auto field = result.status().GetPayload(kFieldPayload);
       field && field->size() <= kMaxWarningBytes)
@@ -161,11 +163,33 @@ http::Response WithWarnings(http::Response response, const std::string& heading,
   return response;
 }
 
+// `job` may be null.
+std::string StampOf(const Job* job) {
+  if (job == nullptr) return "none";
+  return absl::BytesToHexString(
+      crypto::Sha256(job->definition.SerializeAsString()).substr(0, 8));
+}
+
+// With ifVersion, a change is only for the definition that its user has seen.
+absl::Status CheckStamp(const ApiCall& call, const std::string& name) {
+  const Job* job = call.engine.table().Find(name);
+  const std::string named = call.Query("ifVersion");
+  if (named.empty() || named == StampOf(job)) return absl::OkStatus();
+  return client::WithCodes(
+      absl::AbortedError(absl::StrCat("job ", Quoted(name), " has been ",
+                                      job == nullptr    ? "deleted"
+                                      : named == "none" ? "created"
+                                                        : "changed",
+                                      " meanwhile")),
+      {"stale", "version=" + StampOf(job)});
+}
+
 Result PutJob(const ApiCall& call, bool dependent) {
   ASSIGN_OR_RETURN(JobDefinition job,
                    ReadJob(call.request.body, call.defaults, call.now));
   call.affected.insert(job.name());
   RETURN_IF_ERROR(call.Authorize(job));
+  RETURN_IF_ERROR(CheckStamp(call, job.name()));
   if (dependent == job.parents().empty()) {
     return FieldError("parents",
                       dependent ? "at least one job is required; post a job "
@@ -276,7 +300,11 @@ Result Summary(const ApiCall& call) {
 }
 
 Result GetJob(const ApiCall& call) {
-  return http::Response::Json(JobJson(*call.job));
+  std::string text = JobJson(*call.job);
+  // Strict clients refuse a key that they have not asked for.
+  if (call.Query("embed") == "stamp")
+    text.insert(1, absl::StrCat(R"("stamp":")", StampOf(call.job), R"(",)"));
+  return http::Response::Json(std::move(text));
 }
 
 absl::Status RefuseIfOfProject(const ApiCall& call, const char* remedy) {
@@ -304,6 +332,14 @@ Result RunNow(const ApiCall& call) {
         return NoContent();
     }
   }
+  if (call.Query("ifIdle") == "true" && !call.job->definition.concurrent() &&
+      !call.job->open_runs.empty()) {
+    return client::WithCodes(
+        absl::AbortedError(
+            absl::StrCat("job ", Quoted(call.segment),
+                         " has a run in progress; wait for it, or kill it")),
+        {"in-use"});
+  }
   RETURN_IF_ERROR(CheckRunShare(call.caller, call.engine.table(), *call.job));
   call.Record(call.segment, history::kind::kRequested, "run now");
   call.engine.ledger().OpenRequestedRun(*call.job, call.Query("arguments"), id,
@@ -325,6 +361,7 @@ Result DeleteJob(const ApiCall& call) {
   }
   RETURN_IF_ERROR(
       AuthorizeDeletion(call.caller, call.engine.table(), call.segment));
+  RETURN_IF_ERROR(CheckStamp(call, call.segment));
   const auto& children = call.engine.table().ChildrenOf(call.segment);
   if (!force && !children.empty()) {
     return client::WithCodes(absl::InvalidArgumentError(absl::StrCat(

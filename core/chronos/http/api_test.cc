@@ -55,6 +55,33 @@ TEST(ApiTest, ADryRunListsTheChangedFieldsAndStoresNothing) {
   EXPECT_EQ(compare("").body, R"({"fields":[]})");
 }
 
+TEST(ApiTest, AChangeOfAnotherVersionIsRefused) {
+  TestEngine e;
+  const auto post = [&](const std::string& stamp, const std::string& command) {
+    return e
+        .Call("POST", "/iso8601?ifVersion=" + stamp,
+              R"({"name":"a","cron":"* * * * *","command":")" + command + "\"}")
+        .status;
+  };
+  EXPECT_EQ(post("none", "first"), 204);
+  EXPECT_EQ(post("none", "second"), 409);
+  const std::string stamp(e.Get("/job/a?embed=stamp")["stamp"].AsString());
+  e.AdvanceBy(2 * kMinute);  // A run makes no version.
+  EXPECT_EQ(post(stamp, "second"), 204);
+  EXPECT_EQ(post(stamp, "third"), 409);
+  EXPECT_EQ(e.Call("DELETE", "/job/a?ifVersion=" + stamp).status, 409);
+  EXPECT_EQ(e.Get("/job/a")["command"].AsString(), "second");
+}
+
+TEST(ApiTest, ARunOfAnIdleJobIsNeverRecordedAsMissed) {
+  TestEngine e;
+  e.Post("{'name':'a','cron':'0 3 29 2 *','retries':0}");
+  EXPECT_EQ(e.Call("PUT", "/job/a?ifIdle=true").status, 204);
+  EXPECT_EQ(e.Launch(), "a");
+  EXPECT_EQ(e.Call("PUT", "/job/a?ifIdle=true").status, 409);
+  EXPECT_EQ(e.Outcomes("a"), "running");
+}
+
 TEST(ApiTest, OnlyANewJobTakesThePostedCounters) {
   TestEngine e;
   e.Post(

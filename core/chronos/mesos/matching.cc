@@ -39,9 +39,12 @@ bool IsDrained(const TaskStatus& status) {
 }
 
 std::string MessageOf(const TaskStatus& status) {
-  if (!IsDrained(status)) return status.message();
-  return absl::StrCat("its agent was drained",
-                      status.message().empty() ? "" : ": ", status.message());
+  const bool is_late =
+      status.reason() == TaskStatus::REASON_MAX_COMPLETION_TIME_REACHED;
+  if (!is_late && !IsDrained(status)) return status.message();
+  return absl::StrCat(
+      is_late ? "it exceeded its time limit" : "its agent was drained",
+      status.message().empty() ? "" : ": ", status.message());
 }
 
 TaskFate FateOf(const TaskStatus& status) {

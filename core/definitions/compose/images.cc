@@ -111,12 +111,14 @@ void TranslateImage(const Context& context, const Field& service, App& app) {
     context.result.built_images.insert(image);
     if (image.empty())
       service.Refuse(
-          builder.empty()
-              ? "needs an 'image' or a 'build'"
-              : "has no image yet; leave out --no-build. For a followed "
-                "repository, allow user namespaces on all hosts and repeat "
-                "'mesos follow'. 'mesos team set TEAM privileges+=builds' "
-                "needs none, but gives the team root on the hosts");
+          builder.empty() ? "needs an 'image' or a 'build'"
+          : !options.is_followed_commit
+              ? "has no image yet, and this deployment builds none; give it "
+                "an 'image', or let 'mesos deploy' build it"
+              : "has no image yet; allow user namespaces on all hosts and "
+                "repeat 'mesos follow'. 'mesos team set TEAM "
+                "privileges+=builds' needs none, but gives the team root on "
+                "the hosts");
   } else if (image.ends_with(':') || image.starts_with('/') ||
              !std::ranges::all_of(image, absl::ascii_isgraph)) {
     service["image"].Refuse(

@@ -209,6 +209,15 @@ void TaskChecks::OnHealthResult(const ProbeResult& result) {
   const std::string failure = Failure(task_.health_check(), result);
   if (!failure.empty() && container_.IsPaused()) return;
   const Health::Action action = Judge(failure.empty());
+  // A status such as 404 rarely ends by waiting, so the framework hears of it
+  // once, even while the grace period keeps it from counting.
+  if (!health_->healthy().has_value() &&
+      api::TypeOf(task_.health_check()) == HealthCheck::HTTP &&
+      result.code.value_or(0) / 100 == 4 &&
+      !std::exchange(has_reported_refusal_, true)) {
+    return listener_->OnCheckChanged(
+        TaskStatus::REASON_TASK_HEALTH_CHECK_STATUS_UPDATED, failure);
+  }
   if (action == Health::Action::kNone) return;
   // A task that is left running would report its failures without end.
   if (action != Health::Action::kKill ||

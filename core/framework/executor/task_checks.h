@@ -61,6 +61,7 @@ class TaskChecks {
   std::optional<Health> health_;
   // Absent once the start phase is over.
   std::optional<StartPhase> start_phase_;
+  bool has_reported_refusal_ = false;
   mesos::v1::CheckStatusInfo check_status_;
   std::unique_ptr<CheckLoop> health_loop_;
   std::unique_ptr<CheckLoop> check_loop_;

@@ -33,6 +33,7 @@
 #include "core/marathon/ingress/parts.h"
 #include "core/marathon/operations/parts.h"
 #include "core/marathon/projects/parts.h"
+#include "core/marathon/projects/routes/stamps.h"
 #include "core/marathon/volumes/parts.h"
 #include "core/protocol/problems/report.h"
 
@@ -150,7 +151,10 @@ http::Response Run(const Route& route, const Call& call) {
       changes_id ? Affect(call, call.id) : call.caller.Check(route.need, id);
   std::optional<http::Response> response =
       allowed.ok() ? AnswerIfRepeated(call) : ErrorResponse(allowed);
-  if (!response) response = route.handler(call);
+  if (!response) {
+    const absl::Status current = CheckStamp(call, route.pattern);
+    response = current.ok() ? route.handler(call) : ErrorResponse(current);
+  }
   framework_host::SetAffectedIds(call.affected, *response);
   return *std::move(response);
 }

@@ -1,10 +1,13 @@
 #include "core/marathon/http/views/deployments.h"
 
 #include <algorithm>
+#include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/definitions/spec/id.h"
 #include "core/marathon/api/handlers.h"
@@ -14,6 +17,7 @@
 #include "core/marathon/http/views/progress.h"
 #include "core/marathon/ingress/parts.h"
 #include "core/marathon/operations/rebalancing.h"
+#include "core/marathon/projects/routes/stamps.h"
 #include "core/protocol/answers/apps.pb.h"
 #include "core/protocol/answers/lists.h"
 
@@ -50,6 +54,37 @@ std::optional<DeploymentOutcome> FindOutcome(const Call& call) {
 http::Response UnknownDeployment(const Call& call) {
   return MessageResponse(
       404, absl::StrCat("DeploymentPlan ", call.name, " does not exist"));
+}
+
+// The cursor is a wall time in microseconds. One that cannot be read, or that
+// comes from a clock that was ahead, gets the whole answer.
+http::Response ProgressResponse(const Call& call,
+                                const Deployment& deployment) {
+  using std::chrono::microseconds;
+  const int64_t now = call.clock.WallNow().time_since_epoch() / microseconds(1);
+  int64_t cursor = 0;
+  std::optional<io::WallTime> since;
+  if (absl::SimpleAtoi(call.query.Last("since").value_or(""), &cursor) &&
+      cursor >= 0 && cursor <= now)
+    since = io::WallTime(microseconds(cursor));
+  const auto actions = ActionsToShow(call.engine, deployment, since);
+  std::vector<std::string> ids;
+  for (const Action* action : actions) {
+    if (deployment.plan->change->specs.at(action->id).after)
+      ids.push_back(action->id);
+  }
+  answers::DeploymentProgress out =
+      DescribeProgress(call.engine, call.ingress.floating.ip(), deployment,
+                       actions, call.clock.Now(), WarningsOf(call, ids));
+  const Change& change = *deployment.plan->change;
+  out.set_user(change.purpose.requester.value_or(""));
+  out.set_age_seconds(std::max<int64_t>(
+      0, (call.clock.WallNow() - change.version) / std::chrono::seconds(1)));
+  if (!since) {
+    for (const auto& [id, entry] : change.specs) out.add_affected(id);
+  }
+  out.set_cursor(absl::StrCat(now));
+  return AnswerResponse(out);
 }
 
 }  // namespace
@@ -140,17 +175,13 @@ http::Response ListSummaries(const Call& call) {
                  call.clock.Now(), warnings, *out.add_apps());
   *out.mutable_crowded() =
       answers::Strings(CrowdedAmong(workloads, call.state().agents));
+  if (call.id != kRootId) out.set_stamp(StampOfDefinitions(call, call.id));
   return AnswerResponse(out);
 }
 
 http::Response GetProgress(const Call& call) {
-  if (const Deployment* deployment = FindDeployment(call)) {
-    const WarningsById warnings =
-        WarningsOf(call, IdsDefinedBy(*deployment->plan->change));
-    return AnswerResponse(
-        DescribeProgress(call.engine, call.ingress.floating.ip(), *deployment,
-                         call.clock.Now(), warnings));
-  }
+  if (const Deployment* deployment = FindDeployment(call))
+    return ProgressResponse(call, *deployment);
   const std::optional<DeploymentOutcome> outcome = FindOutcome(call);
   if (!outcome) return UnknownDeployment(call);
   answers::DeploymentProgress out = DescribeOutcome(*outcome);

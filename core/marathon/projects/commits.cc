@@ -34,6 +34,7 @@ void SetOutcome(const absl::Status& outcome, records::Source& source) {
   progress.set_error(std::string(outcome.message()));
   progress.set_is_cancelled(absl::IsCancelled(outcome));
   if (outcome.ok() || progress.is_cancelled()) progress.clear_failed_builds();
+  if (outcome.ok()) source.clear_earlier();
 }
 
 // Makes `commit` the source's, as one that will not be deployed.
@@ -121,6 +122,7 @@ void Commits::Request(const std::string& id, Source source,
   source.clear_log();
   source.clear_fetch_error();
   source.clear_is_restored();
+  source.clear_is_obsolete();
   *source.mutable_progress() = wish;
   source.mutable_progress()->set_former_commit(former);
   Save(id, source);
@@ -401,8 +403,11 @@ void Commits::OnRequest(const Submitted& submitted) {
   // Otherwise the end of the deployment lets the commits go on.
   if (kind == kStart && change.specs.empty()) SetPaused(project, false);
   if (kind == kRollback || kind == kUndo) OnRollback(project);
+  if (kind == kFiles) OnFilesOfUser(project);
+  std::set<std::string> changed;
   for (const auto& [service, entry] : change.specs) {
     const std::string id = ProjectOf(entry.after ? entry.after : entry.before);
+    if (changed.insert(id).second) PlanAgain(id);
     const Operation* running = Running(id);
     if (running != nullptr && running->deployment() == deployment_id) continue;
     if (entry.before && entry.after && entry.after->instances > 0 &&
@@ -412,6 +417,25 @@ void Commits::OnRequest(const Submitted& submitted) {
     Overrule(id);
     ForgetCutShort(id);
   }
+}
+
+// A plan says what a deployment would do to the project as it was then.
+void Commits::PlanAgain(const std::string& id) {
+  const Sources::Source* source = sources_.Find(id);
+  if (source == nullptr || !source->record.hold()) return;
+  Source::Progress wish;
+  wish.set_replaces_volumes(source->record.progress().replaces_volumes());
+  Request(id, source->record, wish);
+}
+
+void Commits::OnFilesOfUser(const std::string& id) {
+  if (sources_.Find(id) == nullptr) return;
+  if (sources_.Find(id)->record.has_repository()) return;
+  Overrule(id);
+  Source source = sources_.Find(id)->record;
+  if (source.hold() || source.state() == Source::DEPLOYED) return;
+  source.set_is_obsolete(true);
+  Save(id, source);
 }
 
 // An earlier end of the pause would let a commit supersede the start.

@@ -70,6 +70,9 @@ class Commits {
   void Overrule(const std::string& id);
   // The same, also for a commit that the follower has yet to notice.
   void OverruleAllPushes(const std::string& id);
+  // A user has deployed files, so a pasted file that is not deployed has no
+  // further use. It needs no source.
+  void OnFilesOfUser(const std::string& id);
   // No commit begins until the project has been started, or a user asks for
   // one.
   void SetPaused(const std::string& id, bool is_paused);
@@ -107,6 +110,7 @@ class Commits {
  private:
   void OnSubmitted(const std::string& id, const std::string& deployment_id);
   void OnRollback(const std::string& id);
+  void PlanAgain(const std::string& id);
   void Begin(const std::string& id, Source& source, const std::string& commit);
   // The commit that a pause has interrupted is then not repeated after it.
   void ForgetCutShort(const std::string& id);

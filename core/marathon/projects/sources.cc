@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/crypto/secret.h"
 #include "core/definitions/catalog/edits.h"
+#include "core/marathon/projects/records/project.h"
 #include "core/protocol/wire/followers.h"
 #include "io/status_macros.h"
 
@@ -13,6 +14,21 @@ namespace {
 
 bool NeedsFollower(const records::Source& source) {
   return source.has_repository() || source.state() != source.DEPLOYED;
+}
+
+records::Source EarlierSource(const records::Source& later) {
+  records::Source source;
+  source.set_file(later.earlier().file());
+  source.set_variables(later.earlier().variables());
+  source.set_requester(later.earlier().requester());
+  source.set_hook_secret(later.hook_secret());
+  source.set_request(later.request() + 1);
+  source.set_state(source.DEPLOYED);
+  records::Source::Progress& progress = *source.mutable_progress();
+  progress.set_request(source.request());
+  progress.set_state(source.state());
+  progress.set_version(later.earlier().version());
+  return source;
 }
 
 }  // namespace
@@ -38,13 +54,21 @@ void Sources::Set(const std::string& id, const records::Source& record) {
   source.record = record;
   source.expiry.Cancel();
   if (record.has_repository() && !record.hold()) return;
-  source.expiry = context_.clock.RunAfter(kAbandonedAfter, [this, id] {
+  const io::Duration life =
+      record.is_obsolete() ? io::Duration::zero() : kAbandonedAfter;
+  source.expiry = context_.clock.RunAfter(life, [this, id] {
     // Remove destroys this function, and so its `id`.
     // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
     const std::string expired = id;
+    records::Source kept = sources_.at(expired).record;
+    kept.clear_is_obsolete();  // A failed removal is repeated only later.
+    // The project's page edits a deployed file with the same variables.
+    if (!NeedsFollower(kept) &&
+        !ServicesOf(context_.state.catalog, expired).empty())
+      return Set(expired, kept);
     const absl::Status removed = Remove(expired);
     LOG(INFO) << "forgetting the source of " << expired << ": " << removed;
-    if (!removed.ok()) Set(expired, sources_.at(expired).record);
+    if (!removed.ok()) Set(expired, kept);
   });
 }
 
@@ -73,6 +97,11 @@ absl::Status Sources::RemoveFollower(const std::string& id) {
 
 absl::Status Sources::Remove(const std::string& id) {
   RETURN_IF_ERROR(RemoveFollower(id));
+  if (const records::Source& record = sources_.at(id).record;
+      record.has_earlier()) {
+    Save(id, EarlierSource(record));
+    return absl::OkStatus();
+  }
   context_.journal.Erase(absl::StrCat(kSourcePrefix, id));
   sources_.erase(id);
   return absl::OkStatus();

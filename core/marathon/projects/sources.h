@@ -28,8 +28,8 @@ inline constexpr absl::string_view kSourcePrefix = "source:";
 
 class Sources {
  public:
-  // A pasted file, or a plan that nobody confirms, is forgotten when it has not
-  // changed for this long.
+  // A pasted file that has failed, or a plan that nobody confirms, is discarded
+  // when it has not changed for this long.
   static constexpr io::Duration kAbandonedAfter = std::chrono::hours(2);
 
   struct Source {
@@ -56,7 +56,8 @@ class Sources {
 
   std::string NewHookSecret() { return random_.Uuid(); }
   void Save(const std::string& id, const records::Source& record);
-  // Also deletes the follower.
+  // Also deletes the follower. The source exists, and the pasted file that it
+  // was to replace takes its place.
   absl::Status Remove(const std::string& id);
   // Takes a message on wire::kHookCalls.
   void OnHookCall(const std::string& call);

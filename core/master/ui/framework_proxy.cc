@@ -49,6 +49,8 @@ http::ProxiedRequest::Plan PlanForFrameworkResponse(
                            "Quorate-Codes", "WWW-Authenticate"}) {
     if (const auto value = head.headers.Get(name)) headers.Set(name, *value);
   }
+  if (const auto warnings = head.headers.GetJoined("Warning"))
+    headers.Set("Warning", *warnings);
   return {.headers = std::move(headers),
           .collect = head.status == 204 || head.status == 304,
           .body_timeout = FrameworkProxy::kTimeout};

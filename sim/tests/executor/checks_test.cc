@@ -106,6 +106,16 @@ TEST_P(ChecksTest, HttpIsHealthyFrom200To399) {
   EXPECT_TRUE(absl::StrContains(w.Last("t").message(), "timed out"));
 }
 
+TEST_P(ChecksTest, AWrongPathIsReportedOnceWithinTheGracePeriod) {
+  const int status = 404;
+  w.Serve(8080, &status);
+  w.Run(MakeTask("t", "sleep 1000",
+                 HealthCheck(R"("http":{"port":8080,"path":"/no"})", 1, 300)));
+  w.world.RunFor(seconds(60));
+  EXPECT_EQ(w.History("t"), "STARTING RUNNING RUNNING");
+  EXPECT_EQ(w.Last("t").message(), "HTTP health check failed: status 404");
+}
+
 TEST_P(ChecksTest, TcpIsHealthyWhileThePortIsOpen) {
   const int status = 0;
   Process& server = w.Serve(8080, &status);

@@ -25,28 +25,6 @@ std::string ImageList(const RunSpec& spec) {
   return absl::StrJoin(names, " and ");
 }
 
-// Quotes no command, variable or label, because they may hold passwords.
-std::string DescribeUpgrade(const RunSpec& before, const RunSpec& after) {
-  std::vector<std::string> parts;
-  const auto compare = [&](const char* name, double from, double to) {
-    if (from != to) parts.push_back(absl::StrCat(name, " ", from, " to ", to));
-  };
-  if (const std::string images = ImageList(after); images != ImageList(before))
-    parts.push_back(images.empty() ? "no image" : "image " + images);
-  compare("cpus", InstanceResources(before).cpus,
-          InstanceResources(after).cpus);
-  compare("mem", InstanceResources(before).mem, InstanceResources(after).mem);
-  compare("instances", before.instances, after.instances);
-  if (before.app() && after.app() &&
-      (before.app()->cmd != after.app()->cmd ||
-       before.app()->args != after.app()->args))
-    parts.emplace_back("new command");
-  if (before.env != after.env) parts.emplace_back("new variables");
-  if (before.labels != after.labels) parts.emplace_back("new labels");
-  if (!parts.empty()) return absl::StrJoin(parts, ", ");
-  return ConfigDiffers(before, after) ? "new settings" : "restart";
-}
-
 history::Event EventOfChange(const std::string& id, const SpecChange& change) {
   const auto& [before, after] = change;
   if (!after) return {id, happened::kDeleted, "the definition is removed"};
@@ -66,6 +44,11 @@ history::Event EventOfChange(const std::string& id, const SpecChange& change) {
                        images.empty() ? "" : " of ", images, version)};
 }
 
+// The agent was about to restart its process, so a stop has ended nothing.
+bool HadCrashed(const Task& task) {
+  return task.process.is_failing() && task.process.failures > 0;
+}
+
 const char* KindOfEnd(const mesos::v1::TaskStatus& status,
                       const Instance& instance, const Task& task) {
   if (status.reason() == status.REASON_CONTAINER_LIMITATION_MEMORY)
@@ -75,7 +58,7 @@ const char* KindOfEnd(const mesos::v1::TaskStatus& status,
       status.has_healthy() && !status.healthy())
     return happened::kUnhealthy;
   if (instance.decommissioned || task.condition == Condition::kKilled)
-    return happened::kStopped;
+    return HadCrashed(task) ? happened::kFailed : happened::kStopped;
   return task.condition == Condition::kFinished ? happened::kFinished
                                                 : happened::kFailed;
 }
@@ -99,6 +82,27 @@ std::string ContainerPrefix(const Instance& instance, const Task& task) {
 }
 
 }  // namespace
+
+std::string DescribeUpgrade(const RunSpec& before, const RunSpec& after) {
+  std::vector<std::string> parts;
+  const auto compare = [&](const char* name, double from, double to) {
+    if (from != to) parts.push_back(absl::StrCat(name, " ", from, " to ", to));
+  };
+  if (const std::string images = ImageList(after); images != ImageList(before))
+    parts.push_back(images.empty() ? "no image" : "image " + images);
+  compare("cpus", InstanceResources(before).cpus,
+          InstanceResources(after).cpus);
+  compare("mem", InstanceResources(before).mem, InstanceResources(after).mem);
+  compare("instances", before.instances, after.instances);
+  if (before.app() && after.app() &&
+      (before.app()->cmd != after.app()->cmd ||
+       before.app()->args != after.app()->args))
+    parts.emplace_back("new command");
+  if (before.env != after.env) parts.emplace_back("new variables");
+  if (before.labels != after.labels) parts.emplace_back("new labels");
+  if (!parts.empty()) return absl::StrJoin(parts, ", ");
+  return ConfigDiffers(before, after) ? "new settings" : "restart";
+}
 
 void Recorder::Load(const store::State& state) {
   history_.Load(state, [this](const std::string& id) {
@@ -182,6 +186,10 @@ void Recorder::OnEvent(const Event& event, const Instance& instance) {
 void Recorder::OnStatus(const mesos::v1::TaskStatus& status,
                         const Instance& instance, const Task& task,
                         Condition before) {
+  // A service has outlived the OOM kill of a child.
+  if (status.state() == mesos::v1::TASK_RUNNING && status.has_uuid() &&
+      status.reason() == status.REASON_CONTAINER_LIMITATION_MEMORY)
+    Add(instance, happened::kOutOfMemory, status.message());
   if (task.condition == before) return;
   if (IsTerminal(task.condition)) {
     AddEnd(status, instance, task, KindOfEnd(status, instance, task),

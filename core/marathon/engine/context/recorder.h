@@ -17,6 +17,9 @@ class TaskStatus;
 
 namespace quorate::marathon {
 
+// Quotes no command, variable or label, because they may hold passwords.
+std::string DescribeUpgrade(const RunSpec& before, const RunSpec& after);
+
 class Recorder {
  public:
   // Makes itself the recorder of `context`, which outlives it.

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/definitions/spec/encoding.h"
 #include "core/definitions/spec/image_check.h"
@@ -142,6 +143,10 @@ class HealthMonitor::Checks {
     if (verdict) verdict->host_silent = host_silent;
     const io::Duration interval = FromSeconds(check.interval_seconds);
     const bool starting = !verdict && FindResult(task, index) == nullptr;
+    if (starting && response.ok() && response->status / 100 == 4) {
+      instance_.tasks.front().excused_failure =
+          absl::StrCat("HTTP health check failed: status ", response->status);
+    }
     health_[index].probe.reset();
     health_[index].has_run = true;
     StartUptimeAfterResult();

@@ -148,6 +148,9 @@ StatusEffect ApplyStatus(const TaskStatus& status, Instance& instance,
     instance.inactive = false;
     instance.probed = !HasOwnHealthChecks(*instance.spec);
   }
+  if (status.reason() == TaskStatus::REASON_TASK_HEALTH_CHECK_STATUS_UPDATED &&
+      !status.has_healthy())
+    task.excused_failure = status.message().substr(0, kMaxMessageBytes);
   if (!status.has_healthy() ||
       task.process.state == TaskProcess::State::kDown ||
       task.condition != Condition::kRunning) {

@@ -225,8 +225,13 @@ std::string ProblemOf(const Instance& instance) {
     }
   }
   const RunSpec& spec = *instance.spec;
-  if (HasHealthChecks(spec) && !instance.healthy().has_value())
+  if (HasHealthChecks(spec) && !instance.healthy().has_value()) {
+    for (const Task& task : instance.tasks) {
+      if (!task.excused_failure.empty())
+        return StrCat("not yet healthy (", task.excused_failure, ")");
+    }
     return "not yet healthy";
+  }
   if (instance.awaits_ports && instance.closed_port != 0)
     return StrCat("not yet listening on port ", instance.closed_port);
   if (!instance.PassesChecks()) return "not yet ready";

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/definitions/spec/encoding.h"
 #include "core/definitions/spec/id.h"
+#include "core/definitions/spec/modes.h"
 #include "core/definitions/spec/version.h"
 #include "core/marathon/engine/instances/summary.h"
 #include "core/marathon/http/responses.h"
@@ -20,6 +21,7 @@
 #include "core/marathon/ingress/parts.h"
 #include "core/marathon/projects/parts.h"
 #include "core/marathon/projects/projects.h"
+#include "core/marathon/projects/routes/stamps.h"
 #include "core/protocol/answers/lists.h"
 #include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/wire/followers.h"
@@ -53,6 +55,11 @@ std::vector<SummedGroup> SumGroups(const Call& call) {
   for (const RunSpecPtr& spec : call.catalog().SpecsBelow(call.id)) {
     const std::string parent(ParentId(spec->id));
     if ((call.id != kRootId && parent != call.id) || !call.Reads(spec->id))
+      continue;
+    // A mere plan is no project, and its author may have left it for good.
+    const Sources::Source* source = call.projects.sources.Find(parent);
+    if (source != nullptr && source->record.hold() &&
+        spec->id.ends_with(wire::kFollowerSuffix))
       continue;
     const Workload& workload = *call.state().FindWorkload(spec->id);
     SummedGroup& group = groups[parent == kRootId ? spec->id : parent];
@@ -118,6 +125,13 @@ void WriteSummedGroup(const Call& call, const SummedGroup& group,
   out.set_service_count(group.services.size());
   const Project& project = call.projects.history.Get(group.id);
   out.set_version(project.current);
+  out.set_stamp(StampOfDefinitions(call, group.id));
+  out.set_startable(
+      std::ranges::count_if(group.services, [&](const SummedService& each) {
+        const auto stopped = project.stopped.find(each.spec->id);
+        return stopped != project.stopped.end() && stopped->second > 0 &&
+               each.spec->instances == 0 && !RunsOnce(*each.spec);
+      }));
   if (const ProjectVersion* version = project.Find(project.current);
       version != nullptr && !version->source.differs && call.Reads(group.id)) {
     out.set_commit(version->source.commit);

@@ -19,6 +19,7 @@
 #include "core/definitions/spec/resolved_image.h"
 #include "core/definitions/spec/service_policies.h"
 #include "core/definitions/spec/version.h"
+#include "core/marathon/engine/context/recorder.h"
 #include "core/marathon/engine/instances/summary.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/responses.h"
@@ -30,12 +31,13 @@
 #include "core/marathon/projects/projects.h"
 #include "core/marathon/projects/routes/project_summaries.h"
 #include "core/marathon/projects/routes/sources.h"
+#include "core/marathon/projects/routes/stamps.h"
 #include "core/marathon/projects/routes/translations.h"
 #include "core/protocol/answers/common.pb.h"
 #include "core/protocol/answers/lists.h"
+#include "core/protocol/answers/meanings.h"
 #include "core/protocol/answers/projects.pb.h"
 #include "core/protocol/client/causes.h"
-#include "core/protocol/problems/remedies.h"
 #include "core/protocol/wire/names.h"
 #include "io/status_macros.h"
 
@@ -79,11 +81,13 @@ absl::Status CheckClientRelease(const Call& call) {
           "that of Quorate 3.5 or later"));
 }
 
-SentService DescribeSentService(const Call& call, const RunSpec& spec) {
+SentService DescribeSentService(const Call& call, const RunSpec& spec,
+                                const std::set<std::string>& built,
+                                const Field& sources) {
   SentService sent = {spec, TranslationOfClient(call)};
-  if (call.query.Last("translation"))
-    sent.built = std::ranges::count(call.query.All("built"), spec.id) > 0;
+  if (call.query.Last("translation")) sent.built = built.contains(spec.id);
   sent.sources = call.query.Last("sources" + spec.id).value_or("");
+  sources[spec.id].Read(sent.sources);
   const RunSpecPtr deployed = call.catalog().FindSpec(spec.id);
   if (ProjectOf(deployed) != call.id) return sent;
   sent.deployed = deployed;
@@ -112,9 +116,9 @@ VersionFiles ReadVersionFiles(const Field& body) {
 ProjectRequest ReadProjectRequest(const Call& call, const Field& body) {
   // With a misspelt otherServices, removeOrphans would remove too much.
   constexpr absl::string_view kKeys[] = {
-      "services",        "otherServices",   "optionalServices",
-      "removeOrphans",   "externalVolumes", "externalSecrets",
-      "importedVolumes", "files",           "commit"};
+      "services",        "otherServices",   "optionalServices", "removeOrphans",
+      "externalVolumes", "externalSecrets", "importedVolumes",  "files",
+      "commit",          "built",           "sources"};
   for (const auto& [key, field] : body.Members()) {
     if (std::ranges::count(kKeys, key) == 0)
       field.Fail("is not a key of a project; those are " +
@@ -130,6 +134,7 @@ ProjectRequest ReadProjectRequest(const Call& call, const Field& body) {
   bool removes_orphans = false;
   body["removeOrphans"].Read(removes_orphans);
   Catalog::Specs left = ServicesOf(call.catalog(), call.id);
+  const std::set<std::string> built = ReadServiceList(call, body, "built");
   std::set<std::string> sent;
   for (const Field& item : body["services"].Items()) {
     const RunSpec spec = ReadProjectService(item, call.id);
@@ -140,7 +145,8 @@ ProjectRequest ReadProjectRequest(const Call& call, const Field& body) {
           "must have QUORATE_COMPOSE_SERVICE, with the service's name");
     sent.insert(ComposeSourceOf(spec).service);
     left.erase(spec.id);
-    request.services.push_back(DescribeSentService(call, spec));
+    request.services.push_back(
+        DescribeSentService(call, spec, built, body["sources"]));
   }
   if (sent.empty()) body["services"].Fail("must have at least one service");
   for (const auto& [id, spec] : left) {
@@ -158,6 +164,11 @@ ProjectRequest ReadProjectRequest(const Call& call, const Field& body) {
   return request;
 }
 
+bool StaysStopped(const Call& call, const std::string& id) {
+  const auto tree = call.state().revisions.find(id);
+  return tree != call.state().revisions.end() && tree->second.StaysStopped();
+}
+
 absl::StatusOr<Change> EditProject(const Call& call,
                                    const ProjectRequest& request,
                                    const EditContext& context) {
@@ -167,6 +178,7 @@ absl::StatusOr<Change> EditProject(const Call& call,
   for (const json::Value& item : call.body["services"].items()) {
     const std::string id = ResolveId(item["id"].AsString(), call.id);
     RunSpec spec = ReadProjectService(admission.Open(item, id), call.id);
+    if (StaysStopped(call, id)) spec.instances = 0;
     admission.Admit(spec, id, item);
   }
   ASSIGN_OR_RETURN(Change change, std::move(admission).Finish());
@@ -182,34 +194,14 @@ ServiceOrigins OriginsAfter(const ProjectRequest& request,
   return origins;
 }
 
-// Only a project that was stopped as a whole knows its numbers of instances.
-std::string HowToStart(const Call& call) {
-  std::string advice;
-  for (const auto& [id, spec] : ServicesOf(call.catalog(), call.id)) {
-    if (spec->instances > 0 || RunsOnce(*spec)) continue;
-    if (call.projects.history.Get(call.id).stopped.contains(id))
-      return "; use " +
-             problems::Advice(problems::Remedy::kStartProject, call.id);
-    advice =
-        "; use " + problems::Advice(problems::Remedy::kScaleStoppedService, id);
-  }
-  return advice;
-}
-
-http::Response ScaleProject(const Call& call, const InstanceCounts& counts,
-                            Purpose::Kind kind) {
-  if (ServicesOf(call.catalog(), call.id).empty())
-    return MessageResponse(404,
-                           absl::StrCat("There is no project '", call.id, "'"));
-  Intent intent = IntentOf(call);
-  intent.purpose = PurposeOf(call, kind, call.id);
-  intent.verify = call.query.Flag("verify", true);
-  return Deploy(
-      call,
-      [&](const EditContext& context) {
-        return Scale(context.catalog, counts, context.version);
-      },
-      DeploymentResult, intent);
+// A follower submits a pasted file only on behalf of the user who deploys it.
+void NameAuthorOfPastedFile(const Call& call, Purpose& purpose) {
+  const Sources::Source* source = call.projects.sources.Find(call.id);
+  if (source == nullptr || source->record.has_repository() ||
+      !source->record.has_requester())
+    return;
+  purpose.requester = source->record.requester();
+  call.engine.recorder().set_actor(source->record.requester());
 }
 
 bool Embeds(const Call& call, const char* part) {
@@ -233,6 +225,7 @@ void WriteOrigins(const ServiceOrigins& origins, auto& out) {
 void WriteVersionContents(const Call& call, const ProjectVersion& version,
                           answers::ProjectVersion& out) {
   out.set_user(version.user);
+  out.set_message(version.message);
   out.set_commit(version.source.commit);
   out.set_subject(version.source.subject);
   for (const auto& [path, content] : version.source.files) {
@@ -313,6 +306,7 @@ void WriteProject(const Call& call, const std::string& id,
     const Workload& workload = *call.state().FindWorkload(service);
     const ServiceSummary summary = call.engine.SummaryOf(workload);
     out.add_services(service);
+    if (StaysStopped(call, service)) out.add_kept_stopped(service);
     if (workload.restarts_as_written) out.add_restart_as_written(service);
     if (IsScheduled(*spec) || jobs.all().contains(service))
       WriteProjectJob(jobs, *spec, *out.add_jobs());
@@ -327,12 +321,20 @@ void WriteProject(const Call& call, const std::string& id,
   *out.mutable_deployments() = answers::Strings(running);
   if (Embeds(call, "origins")) WriteOrigins(project.OriginsOf(services), out);
   out.set_version(project.current);
+  out.set_stamp(StampOfDefinitions(call, id));
   answers::AddEntries(project.stopped, *out.mutable_stopped());
   for (const auto& [number, version] : std::views::reverse(project.versions))
     WriteProjectVersion(call, project, number, *out.add_versions());
 }
 
 }  // namespace
+
+std::set<std::string> ReadServiceList(const Call& call, const Field& body,
+                                      const char* key) {
+  std::set<std::string> ids = ReadNameSet(body[key]);
+  for (const std::string& id : call.query.All(key)) ids.insert(id);
+  return ids;
+}
 
 http::Response ListProjects(const Call& call) {
   if (call.query.Last("view") == "summary") return ListProjectSummaries(call);
@@ -346,6 +348,7 @@ http::Response ListProjects(const Call& call) {
       answers::Strings(call.engine.options().shared_paths);
   out.add_features("files");
   out.add_features("schedules");
+  out.add_features(answers::kListsInBodyFeature);
   for (const std::string& id : ids) WriteProject(call, id, *out.add_projects());
   return AnswerResponse(out);
 }
@@ -371,6 +374,7 @@ http::Response PutProject(const Call& call) {
   intent.purpose = PurposeOf(
       call, *is_commit ? Purpose::Kind::kCommit : Purpose::Kind::kFiles,
       call.id);
+  if (*is_commit) NameAuthorOfPastedFile(call, intent.purpose);
   const RequestEdit edit = [&](const EditContext& context) {
     return EditProject(call, request, context);
   };
@@ -382,7 +386,10 @@ http::Response PutProject(const Call& call) {
     if (!admitted->change.specs.empty())
       return MessageResponse(409, "These files change services; deploy them");
     call.projects.RenewDeadlines(call.id);
-    if (!*is_commit) call.projects.commits.Overrule(call.id);
+    if (!*is_commit) {
+      call.projects.commits.Overrule(call.id);
+      call.projects.commits.OnFilesOfUser(call.id);
+    }
     call.projects.history.ReplaceFiles(call.id, request.source,
                                        OriginsAfter(request, admitted->change));
     return IdResponse(call.id);
@@ -395,60 +402,6 @@ http::Response PutProject(const Call& call) {
         return DeploymentResult(submitted);
       },
       intent);
-}
-
-http::Response StopProject(const Call& call) {
-  InstanceCounts counts;
-  for (const auto& [id, spec] : ServicesOf(call.catalog(), call.id))
-    counts[id] = 0;
-  return ScaleProject(call, counts, Purpose::Kind::kStop);
-}
-
-http::Response StartProject(const Call& call) {
-  const Catalog::Specs services = ServicesOf(call.catalog(), call.id);
-  InstanceCounts counts = call.projects.history.Get(call.id).stopped;
-  std::erase_if(counts, [&](const auto& each) {
-    return !services.contains(each.first) ||
-           services.at(each.first)->instances > 0;
-  });
-  if (counts.empty() && !services.empty() && HasNoInstances(services)) {
-    return ErrorResponse(client::Because(
-        client::kNotFoundCode, absl::FailedPreconditionError(absl::StrCat(
-                                   "The services of ", call.id,
-                                   " were stopped one by one; scale them, "
-                                   "or deploy the project again"))));
-  }
-  return ScaleProject(call, counts, Purpose::Kind::kStart);
-}
-
-http::Response RestartProject(const Call& call) {
-  Catalog::Specs services = ServicesOf(call.catalog(), call.id);
-  if (services.empty())
-    return MessageResponse(404,
-                           absl::StrCat("There is no project '", call.id, "'"));
-  std::erase_if(services, [](const auto& each) {
-    return each.second->instances == 0 || RunsOnce(*each.second);
-  });
-  if (services.empty())
-    return ErrorResponse(client::Because(
-        client::kNotRunningCode,
-        absl::FailedPreconditionError(absl::StrCat(
-            "No service of ", call.id, " runs", HowToStart(call)))));
-  for (const std::string& id : call.query.All("except")) services.erase(id);
-  Intent intent = IntentOf(call);
-  intent.verify = call.query.Flag("verify", true);
-  return Deploy(
-      call,
-      [&](const EditContext& context) -> absl::StatusOr<Change> {
-        Draft draft(context.catalog, context.version);
-        for (const auto& [id, spec] : services) {
-          ASSIGN_OR_RETURN(const auto one,
-                           Restart(context.catalog, id, context.version));
-          RETURN_IF_ERROR(draft.Restore(*one.specs.at(id).after));
-        }
-        return std::move(draft).Finish();
-      },
-      DeploymentResult, intent);
 }
 
 http::Response RenewLease(const Call& call) {

@@ -20,8 +20,10 @@
 #include "core/marathon/projects/projects.h"
 #include "core/marathon/projects/routes/follower_app.h"
 #include "core/marathon/projects/routes/hooks.h"
+#include "core/marathon/projects/routes/stamps.h"
 #include "core/protocol/answers/lists.h"
 #include "core/protocol/answers/projects.pb.h"
+#include "core/protocol/client/causes.h"
 #include "core/protocol/problems/remedies.h"
 #include "core/protocol/wire/built_images.h"
 #include "core/protocol/wire/followers.h"
@@ -224,7 +226,13 @@ void WriteSource(const Call& call, const std::string& id,
             ? "it is stopped; 'mesos follow --now PROJECT' starts it"
             : call.engine.WaitReason(*call.state().FindWorkload(app->id)));
   }
-  if (!call.caller.May(rights::Right::kDeploy, id)) return;
+  out.set_stamp(StampOfSource(call, id));
+  out.set_user(record.requester());
+  if (!call.caller.May(rights::Right::kDeploy, id)) {
+    // A plan may quote the values of variables that are not deployed.
+    if (record.hold()) out.clear_log();
+    return;
+  }
   out.set_variables(record.variables());
   out.set_file(record.file());
   if (!record.has_repository()) return;
@@ -264,6 +272,13 @@ void SaveSettings(const Call& call, const SourceRecord& settings) {
   if (earlier == nullptr)
     record.set_hook_secret(call.projects.sources.NewHookSecret());
   const bool keeps_commit = KeepsCommit(call, record, settings);
+  if (!record.has_repository() && record.state() == record.DEPLOYED) {
+    SourceRecord::Pasted& pasted = *record.mutable_earlier();
+    pasted.set_file(record.file());
+    pasted.set_variables(record.variables());
+    pasted.set_requester(record.requester());
+    pasted.set_version(record.progress().version());
+  }
   if (record.repository() != settings.repository()) {
     // The submodules stay, because the repository may only have moved.
     record.clear_known_hosts();
@@ -278,8 +293,11 @@ void SaveSettings(const Call& call, const SourceRecord& settings) {
   record.clear_interval_seconds();
   record.clear_hold();
   record.MergeFrom(settings);
-  keeps_commit ? call.projects.sources.Save(call.id, record)
-               : call.projects.commits.Request(call.id, record);
+  if (keeps_commit) return call.projects.sources.Save(call.id, record);
+  record.set_requester(call.request.principal.value_or(""));
+  SourceRecord::Progress wish;
+  wish.set_replaces_volumes(call.query.Flag("replaceVolumes"));
+  call.projects.commits.Request(call.id, record, wish);
 }
 
 absl::StatusOr<Commits::Report> ReadReport(const Call& call) {
@@ -423,6 +441,7 @@ http::Response DeploySource(const Call& call) {
   if (source == nullptr) return NoSource(call);
   SourceRecord record = source->record;
   record.clear_hold();
+  record.set_requester(call.request.principal.value_or(""));
   const RunSpecPtr follower =
       call.catalog().FindSpec(call.id + wire::kFollowerSuffix);
   if (!follower || follower->instances == 0) {
@@ -458,7 +477,16 @@ http::Response ReportOnSource(const Call& call) {
 }
 
 http::Response DeleteSource(const Call& call) {
-  if (call.projects.sources.Find(call.id) == nullptr) return NoSource(call);
+  const Sources::Source* source = call.projects.sources.Find(call.id);
+  if (source == nullptr) return NoSource(call);
+  const records::Operation* running = call.projects.commits.Running(call.id);
+  if (!source->record.has_repository() && running != nullptr &&
+      call.state().deployments.contains(running->deployment()))
+    return ErrorResponse(client::Because(
+        client::kTooLateCode,
+        absl::FailedPreconditionError(
+            "This file is being deployed already, so it cannot be discarded; "
+            "roll that deployment back")));
   const absl::Status removed = call.projects.sources.Remove(call.id);
   if (!removed.ok()) return ErrorResponse(removed);
   return IdResponse(call.id);

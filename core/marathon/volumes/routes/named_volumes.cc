@@ -60,6 +60,27 @@ absl::string_view CopyStateOf(const VolumeCopy& copy) {
   return copy.report->users > 0 ? "in-use" : "idle";
 }
 
+void PutReplacement(const Call& call, const VolumeCopy& copy,
+                    answers::Volume& out) {
+  if (CopyStateOf(copy) != "replaced" || copy.gaps.empty() ||
+      copy.gaps.back().until)
+    return;
+  out.set_replaced_at(FormatTimestamp(copy.gaps.back().from));
+  const int64_t time = io::ToUnixSeconds(copy.gaps.back().from);
+  for (const auto& [number, each] : call.volumes.transfers.all()) {
+    // A transfer records only the copy of the volume that it has named.
+    const bool as_companion =
+        std::ranges::count(each.companions(), copy.name) > 0 &&
+        each.started_at() <= time &&
+        (!each.has_finished_at() || time <= each.finished_at());
+    if (!each.switched() || each.has_new_name() ||
+        (each.source() != copy.id && !as_companion))
+      continue;
+    out.set_replaced_by(absl::AsciiStrToLower(each.Kind_Name(each.kind())));
+    out.set_replaced_by_backup(each.backup());
+  }
+}
+
 http::Response CopyListResponse(const Call& call, const CopyList& copies) {
   answers::VolumeList out;
   for (const VolumeCopy* copy : copies)
@@ -216,6 +237,7 @@ void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
   if (copy.has_later_writes || agents.IsSilent(copy.agent->id))
     PutWayBack(call, copy.name, copy.id, out);
   out.set_created_at(FormatTimestamp(copy.created_at));
+  PutReplacement(call, copy, out);
   const auto expiry =
       copy.deleted_at && !copy.has_later_writes
           ? *copy.deleted_at + call.engine.options().volume_retention

@@ -13,6 +13,8 @@ export interface AppList {
   apps: AppSummary[];
   /** Those whose instances needlessly share one agent. */
   crowded?: string[];
+  /** For `ifVersion=`. */
+  stamp?: string;
 }
 
 /** An app or a pod. */
@@ -111,6 +113,10 @@ export interface DeploymentProgress {
   rollbackOf?: string;
   /** It is rolled back if a new instance fails. */
   verify?: boolean;
+  /** While it runs: who asked for it, when, and the apps and pods that it locks. */
+  user?: string;
+  ageSeconds?: number;
+  affected?: string[];
   /** While it runs, counted from 1. */
   currentStep?: number;
   totalSteps?: number;
@@ -129,6 +135,8 @@ export interface DeploymentProgress {
   agentId?: string;
   /** The running deployments of which this one has taken over actions. */
   awaitedBy?: string[];
+  /** Passed as `since=`, it omits resting, unchanged actions. */
+  cursor?: string;
 }
 
 export interface DeploymentAction extends AppSummary {
@@ -166,6 +174,12 @@ export interface Revision {
   replicas: number;
   /** Its number of instances, before any stop. */
   ran: number;
+  /** Who asked for it. */
+  user?: string;
+  /** That user's note. */
+  message?: string;
+  /** As written, if its definition is kept. */
+  image?: string;
   /** With `embed=labels`. */
   labels?: Record<string, string>;
 }
@@ -450,8 +464,12 @@ export interface Project {
   version?: number;
   /** The numbers of instances that ran when the project was stopped. */
   stopped?: Record<string, number>;
+  /** The services that deployments and rollbacks leave stopped. */
+  keptStopped?: string[];
   /** The newest comes first. */
   versions: ProjectVersion[];
+  /** For `ifVersion=`. */
+  stamp?: string;
 }
 
 /** A service that has a schedule. */
@@ -482,6 +500,8 @@ export interface ProjectVersion {
   secrets: string[];
   /** Who asked for it. */
   user?: string;
+  /** That user's note. */
+  message?: string;
   commit?: string;
   /** The first line of the commit's message. */
   subject?: string;
@@ -539,6 +559,10 @@ export interface ProjectSummary {
   subject?: string;
   /** A large project has only some, beginning with those that lack instances. */
   services: ServiceSummary[];
+  /** For `ifVersion=`. */
+  stamp: string;
+  /** The services that `::start` would start. */
+  startable?: number;
 }
 
 export interface ServiceSummary extends AppSummary {
@@ -662,6 +686,10 @@ export interface Source {
   followerVersion?: string;
   /** Why the follower does not run. */
   waitReason?: string;
+  /** For `ifVersion=`. */
+  stamp?: string;
+  /** Who asked for it. */
+  user?: string;
   /** This and the following keys need the right to deploy. */
   variables?: string;
   file?: string;
@@ -734,6 +762,11 @@ export interface Volume {
   hostName?: string;
   /** In the answer to the deletion of a named volume. */
   restorable?: boolean;
+  /** When a former copy ceased to be the current one. */
+  replacedAt?: string;
+  /** The `kind` and the `backup` of that transfer, while it is listed. */
+  replacedBy?: string;
+  replacedByBackup?: string;
 }
 
 /** The answer to the requests for `/replicas/<id>`. */
