@@ -30,9 +30,9 @@ import { RolesPage } from "../master/roles";
 import { AgentFilesPage } from "../master/sandbox";
 import { TaskPage, TaskSandboxPage } from "../master/task";
 import { TasksPage } from "../master/tasks";
+import { NewProjectPage } from "../projects/edit";
 import { ProjectPage } from "../projects/project";
 import { ProjectsPage } from "../projects/projects";
-import { NewProjectPage } from "../projects/source";
 import { EventsPage } from "../ui/events";
 import { IconName } from "../ui/icons";
 import { WithLogin } from "./login";
@@ -99,8 +99,8 @@ const NEEDS: Record<string, Need> = {
   "new-project": right("deploy", APPS),
   "new-job": right("deploy", JOBS),
   new: right("deploy", HOME === "chronos" ? JOBS : APPS),
-  events:
-    HOME === "master" ? clusterRight("none") : right("monitor", HOME === "chronos" ? JOBS : APPS),
+  ...(HOME === "master" && { events: clusterRight("read") }),
+  certificates: right("monitor", APPS),
   secrets: acl("manage_secrets"),
   frameworks: acl("view_frameworks"),
   offers: acl("view_roles"),

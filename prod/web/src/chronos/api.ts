@@ -1,6 +1,6 @@
 /** What Chronos sends, and the URLs of its pages. */
 
-import { masterPage, send } from "../lib/http";
+import { masterPage, open, withQuery } from "../lib/http";
 import { useEach, useLive } from "../lib/live";
 import { href } from "../lib/route";
 
@@ -44,6 +44,8 @@ export interface Job {
   constraints?: string[][];
   successCount?: number;
   errorCount?: number;
+  /** For `ifVersion`. */
+  stamp?: string;
 }
 
 export interface Attempt {
@@ -79,6 +81,7 @@ export interface Info {
 }
 
 export const jobUrl = (name: string) => `${API}/job/${encodeURIComponent(name)}`;
+export const stampedJobUrl = (name: string) => `${jobUrl(name)}?embed=stamp`;
 export const jobLink = (name: string) => href(["jobs", name]);
 
 /** The service whose schedule makes this job: "/shop/report" for "report@shop". */
@@ -109,8 +112,16 @@ export function useInfo(): Info | undefined {
   return info && { ...info, masterUrl: masterPage(info.masterUrl) };
 }
 
-export function saveJob(job: Job): Promise<void> {
-  return send("POST", `${API}/${job.parents?.length ? "dependency" : "iso8601"}`, job);
+/** Returns the warnings of Chronos. */
+export async function saveJob(job: Job, ifVersion: string | undefined): Promise<string[]> {
+  const target = `${API}/${job.parents?.length ? "dependency" : "iso8601"}`;
+  const { headers } = await open(withQuery(target, { ifVersion }), {
+    method: "POST",
+    headers: { "Content-Type": "application/json" },
+    body: JSON.stringify(job),
+  });
+  const warnings = (headers.get("Warning") ?? "").matchAll(/299 - "((?:[^"\\]|\\.)*)"/g);
+  return [...warnings].map(([, text = ""]) => text.replace(/\\(["\\])/g, "$1"));
 }
 
 /** What the job is doing, or else how its last run ended. */

@@ -1,53 +1,51 @@
-import { get, toError } from "../lib/http";
+import { useState } from "preact/hooks";
+import { get, HttpError } from "../lib/http";
 import { useLive } from "../lib/live";
+import { fieldError, inPageTerms } from "../lib/refusal";
+import { right } from "../lib/rights";
 import { href, navigate } from "../lib/route";
-import { fieldError } from "../lib/refusal";
+import { Diff } from "../marathon/versions";
 import { toast } from "../ui/actions";
 import { Editor } from "../ui/editor";
-import { Page, When } from "../ui/parts";
-import { Job, jobLink, jobUrl, saveJob } from "./api";
+import { Filtered, Page, Pending } from "../ui/parts";
+import { ifUnchanged, Meanwhile, NOTHING, staleness, withEdits } from "../ui/stale";
+import { Job, jobLink, saveJob, stampedJobUrl } from "./api";
 import { fitsForm, FORM_FIELDS, JobForm } from "./form";
 
 const SHARED = { formFields: FORM_FIELDS, fitsForm };
 const JOBS = { label: "Jobs", href: href(["jobs"]) };
-const COUNTERS = /^(successCount|errorCount|errorsSinceLastSuccess|lastSuccess|lastError)$/;
-const definitionOf = (job: Job): Job =>
-  Object.fromEntries(Object.entries(job).filter(([key]) => !COUNTERS.test(key)));
+const STATE = /^(successCount|errorCount|errorsSinceLastSuccess|lastSuccess|lastError|stamp)$/;
+const definitionOf = (job: Job) =>
+  Object.fromEntries(Object.entries(job).filter(([key]) => !STATE.test(key)));
 
-async function save(job: Job): Promise<void> {
+async function save(job: Job, ifVersion: string | undefined): Promise<void> {
   // Chronos would take a job without any trigger as one to run once, now.
   if (job.parents?.length === 0 && !job.schedule && !job.cron) {
     throw fieldError("parents", "name at least one job");
   }
-  await saveJob(job);
-  toast(`Saved ${job.name}`);
+  const warnings = await saveJob(job, ifVersion);
+  if (warnings.length === 0) toast(`Saved ${job.name}`);
+  for (const text of warnings) toast(inPageTerms(text.replace(/^job/, "The job")), "warn");
   navigate(jobLink(job.name ?? ""));
 }
 
-/** Posting a job replaces one of the same name, so this looks first. */
-async function create(job: Job): Promise<void> {
-  const exists = await get(jobUrl(job.name ?? "")).then(
-    () => true,
-    (thrown) => {
-      if (toError(thrown).transient) throw thrown;
-      return false;
-    },
-  );
-  if (exists) throw fieldError("name", "a job with this name exists; choose another", 409);
-  await save(job);
-}
+const create = (job: Job) =>
+  save(job, NOTHING).catch((error: HttpError) => {
+    if (!staleness(error)) throw error;
+    throw fieldError("name", "a job with this name exists; choose another", 409);
+  });
 
-/** The job may have run or been changed since it was `opened`, so only the edits are applied. */
-async function update(opened: Job, edited: Job): Promise<void> {
+/** Each run advances an interval without making a version, so only the edits are applied. */
+async function update(opened: Job, edited: Job, anyway: boolean): Promise<void> {
   if (edited.name !== opened.name) {
     throw fieldError("name", "a job cannot be renamed; create another and delete this one");
   }
-  const keys = Object.keys({ ...opened, ...edited }) as (keyof Job)[];
-  const edits = keys
-    .filter((key) => JSON.stringify(edited[key]) !== JSON.stringify(opened[key]))
-    .map((key) => [key, edited[key]] as const);
-  const current = definitionOf(await get<Job>(jobUrl(opened.name ?? "")));
-  await save({ ...current, ...Object.fromEntries(edits) });
+  const current = await get<Job>(stampedJobUrl(opened.name ?? "")).catch((error: HttpError) => {
+    if (!error.hasCode("unknown-job")) throw error;
+    return opened;
+  });
+  const job = withEdits<Job>(definitionOf(current), definitionOf(opened), edited);
+  await ifUnchanged(opened.stamp, anyway, (ifVersion) => save(job, ifVersion));
 }
 
 export function NewJobPage() {
@@ -67,21 +65,38 @@ export function NewJobPage() {
 }
 
 export function EditPage({ name }: { name: string }) {
-  const loaded = useLive<Job>(jobUrl(name), { gap: Infinity });
+  const { data: current, error } = useLive<Job>(stampedJobUrl(name), { gap: 1000 });
+  const [opened, setOpened] = useState(current);
+  if (!opened && current) setOpened(current);
+  const changes = opened && current && current.stamp !== opened.stamp && (
+    <Meanwhile
+      title="The job has changed since you opened this page"
+      effect="Saving keeps that change, except in the fields that you edit."
+    >
+      <Diff before={definitionOf(opened)} after={definitionOf(current)} />
+    </Meanwhile>
+  );
   return (
     <Page title="Edit" crumbs={[JOBS, { label: name, href: jobLink(name) }]}>
-      <When loaded={loaded}>
-        {(job) => (
+      <Filtered by={right("deploy", name)}>
+        {changes}
+        {opened && error?.hasCode("unknown-job") && (
+          <Meanwhile title="The job has been deleted" effect="Saving creates it again." />
+        )}
+        {opened ? (
           <Editor<Job>
             {...SHARED}
-            initial={definitionOf(job)}
+            initial={definitionOf(opened)}
             form={(draft) => <JobForm draft={draft} />}
             verb="Save"
             cancel={jobLink(name)}
-            save={(edited) => update(definitionOf(job), edited)}
+            forcible={staleness}
+            save={(edited, anyway) => update(opened, edited, anyway)}
           />
+        ) : (
+          <Pending error={error} />
         )}
-      </When>
+      </Filtered>
     </Page>
   );
 }

@@ -1,7 +1,7 @@
 import * as format from "../lib/format";
 import { href, useParam } from "../lib/route";
 import { Arrows, Edge, useLayout } from "../ui/graph";
-import { Card, Empty, Page, Search, When } from "../ui/parts";
+import { Blank, Card, Empty, Page, Search, When } from "../ui/parts";
 import { widthOf } from "../ui/widths";
 import { jobLink, statusOf, Summary, useSummaries } from "./api";
 import { runTone } from "./status";
@@ -70,15 +70,15 @@ function Graph({ jobs, search }: { jobs: Summary[]; search: string }) {
   const edges = edgesAround(jobs, search.toLowerCase());
   if (edges.length > MAX_EDGES) {
     return (
-      <Empty title={`${format.number(edges.length)} dependencies are too many to draw`}>
+      <Blank title={`${format.number(edges.length)} dependencies are too many to draw`}>
         Filter by a job's name to see the jobs that are connected to it.
-      </Empty>
+      </Blank>
     );
   }
   if (edges.length > 0) return <Picture jobs={jobs} edges={edges} />;
   return (
     <Empty title={search ? "No such job has dependencies" : "No job depends on another"}>
-      <a href={href(["new-job"])}>Create a job</a> that runs after other jobs.
+      A job can run after other jobs, instead of on a schedule.
     </Empty>
   );
 }

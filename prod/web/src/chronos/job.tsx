@@ -1,13 +1,24 @@
 import * as format from "../lib/format";
-import { get, send } from "../lib/http";
+import { get, send, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
-import { useMayChange } from "../lib/rights";
+import { right } from "../lib/rights";
 import { href, navigate } from "../lib/route";
 import { ask, Button, perform } from "../ui/actions";
 import { Events } from "../ui/events";
 import { Icon } from "../ui/icons";
 import { Card, Facts, Notice, Page, Time, useNow, When } from "../ui/parts";
-import { API, Job, jobLink, jobUrl, Run, saveJob, serviceOfJob, useInfo } from "./api";
+import { ifUnchanged, staleness } from "../ui/stale";
+import {
+  API,
+  Job,
+  jobLink,
+  jobUrl,
+  Run,
+  saveJob,
+  serviceOfJob,
+  stampedJobUrl,
+  useInfo,
+} from "./api";
 import { runNow } from "./jobs";
 import { RunHistory } from "./runs";
 import { RunStatus } from "./status";
@@ -16,7 +27,8 @@ const isOpen = (run: Run) => ["queued", "running", "retrying"].includes(run.outc
 
 /** The API replaces the whole job, so this reads it just before. */
 async function setDisabled(name: string, disabled: boolean): Promise<void> {
-  await saveJob({ ...(await get<Job>(jobUrl(name))), disabled });
+  const { stamp, ...job } = await get<Job>(stampedJobUrl(name));
+  await saveJob({ ...job, disabled }, stamp);
 }
 
 function askToKill(name: string): void {
@@ -30,7 +42,8 @@ function askToKill(name: string): void {
   });
 }
 
-function askToDelete(name: string): void {
+function askToDelete(name: string, stamp: string | undefined): void {
+  let force = false;
   ask({
     title: `Delete ${name}?`,
     body: (
@@ -42,12 +55,15 @@ function askToDelete(name: string): void {
     verb: "Delete",
     danger: true,
     done: `Deleted ${name}`,
-    forcible: (error) =>
-      error.hasCode("needs-force")
-        ? `Other jobs depend on it and would inherit its schedule or parents: ${error.message}`
-        : undefined,
-    run: async (_, force) => {
-      await send("DELETE", `${jobUrl(name)}?force=${force}`);
+    forcible: (error) => {
+      if (!error.hasCode("needs-force")) return staleness(error);
+      force = true;
+      return `Other jobs depend on it and would inherit its schedule or parents: ${error.message}`;
+    },
+    run: async (_, anyway) => {
+      await ifUnchanged(stamp, anyway, (ifVersion) =>
+        send("DELETE", withQuery(jobUrl(name), { force, ifVersion })),
+      );
       navigate(href(["jobs"]));
     },
   });
@@ -57,26 +73,33 @@ function Actions({ name, job, busy }: { name: string; job: Job; busy: boolean })
   const toggle = job.disabled ? "Enable" : "Disable";
   // Chronos leaves the changes of such a job to its project.
   const service = serviceOfJob(name);
-  if (!useMayChange("job", name)) return null;
+  const needs = right("deploy", name);
   return (
     <>
-      <Button kind="primary" onClick={() => runNow(name)}>
+      <Button kind="primary" needs={needs} onClick={() => runNow(name)}>
         <Icon name="play" /> Run now
       </Button>
-      {busy && <Button onClick={() => askToKill(name)}>Kill</Button>}
+      {busy && (
+        <Button needs={needs} onClick={() => askToKill(name)}>
+          Kill
+        </Button>
+      )}
       {service ? (
         <a class="button" href={href(["apps", service])}>
           Service
         </a>
       ) : (
         <>
-          <a class="button" href={href(["jobs", name, "edit"])}>
+          <Button needs={needs} href={href(["jobs", name, "edit"])}>
             Edit
-          </a>
-          <Button onClick={() => perform(setDisabled(name, !job.disabled), `${toggle}d ${name}`)}>
+          </Button>
+          <Button
+            needs={needs}
+            onClick={() => perform(setDisabled(name, !job.disabled), `${toggle}d ${name}`)}
+          >
             {toggle}
           </Button>
-          <Button kind="danger" onClick={() => askToDelete(name)}>
+          <Button kind="danger" needs={needs} onClick={() => askToDelete(name, job.stamp)}>
             Delete
           </Button>
         </>
@@ -145,10 +168,9 @@ function Queued({ run }: { run: Run }) {
 
 /** These two stand for the instances on the page of a scheduled service. */
 export function RunCount({ name }: { name: string }) {
-  const runs = useLive<{ runs: Run[] }>(`${jobUrl(name)}/runs`).data?.runs;
-  return (
-    <>{runs ? `${format.plural(runs.filter(isOpen).length, "run")} in progress` : "Scheduled"}</>
-  );
+  const { data, error } = useLive<{ runs: Run[] }>(`${jobUrl(name)}/runs`);
+  if (!data || error) return <>{error ? "Its runs are unknown" : "Scheduled"}</>;
+  return <>{format.plural(data.runs.filter(isOpen).length, "run")} in progress</>;
 }
 
 export function Runs({ name }: { name: string }) {
@@ -157,7 +179,7 @@ export function Runs({ name }: { name: string }) {
 }
 
 export function JobPage({ name }: { name: string }) {
-  const loaded = useLive<Job>(jobUrl(name));
+  const loaded = useLive<Job>(stampedJobUrl(name));
   const history = useLive<{ runs: Run[] }>(`${jobUrl(name)}/runs`);
   const job = loaded.data;
   const runs = history.data?.runs;

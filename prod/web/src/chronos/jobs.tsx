@@ -1,4 +1,5 @@
 import { send } from "../lib/http";
+import { JOBS, right } from "../lib/rights";
 import { href } from "../lib/route";
 import { Button, perform } from "../ui/actions";
 import { Icon } from "../ui/icons";
@@ -7,8 +8,16 @@ import { Clipped, Column, LocalTable } from "../ui/table";
 import { jobLink, jobUrl, statusOf, Summary, useSummaries } from "./api";
 import { RunStatus, runTone } from "./status";
 
+/** A short run may end between the two clicks of a double click. */
+const DOUBLE_CLICK_MS = 1000;
+const clicked = new Set<string>();
+
+/** Without `ifIdle`, Chronos would record a run that cannot start as missed. */
 export function runNow(name: string): void {
-  perform(send("PUT", jobUrl(name)), `Started a run of ${name}`);
+  if (clicked.has(name)) return;
+  clicked.add(name);
+  const release = () => setTimeout(() => clicked.delete(name), DOUBLE_CLICK_MS);
+  perform(send("PUT", `${jobUrl(name)}?ifIdle=true`).finally(release), `Queued a run of ${name}`);
 }
 
 const UNITS: Record<string, string | undefined> = { TS: "s", TM: "min", TH: "h", D: "d" };
@@ -78,7 +87,7 @@ const COLUMNS: Column<Summary>[] = [
     minor: true,
     unsortable: true,
     cell: (job) => (
-      <Button kind="small" onClick={() => runNow(job.name)}>
+      <Button kind="small" needs={right("deploy", job.name)} onClick={() => runNow(job.name)}>
         <Icon name="play" /> Run
       </Button>
     ),
@@ -91,9 +100,9 @@ export function JobsPage() {
       <a class="button" href={href(["graph"])}>
         <Icon name="graph" /> Dependencies
       </a>
-      <a class="button primary" href={href(["new-job"])}>
+      <Button kind="primary" needs={right("deploy", JOBS)} href={href(["new-job"])}>
         <Icon name="plus" /> New Job
-      </a>
+      </Button>
     </>
   );
   return (
@@ -103,11 +112,7 @@ export function JobsPage() {
         columns={COLUMNS}
         sort="name"
         loaded={useSummaries()}
-        empty={
-          <Empty title="No jobs yet">
-            <a href={href(["new-job"])}>Create one</a>. It needs a name, a command and a schedule.
-          </Empty>
-        }
+        empty={<Empty title="No jobs yet">A job needs a name, a command and a schedule.</Empty>}
       />
     </Page>
   );

@@ -145,7 +145,7 @@ export function RunHistory({ name, loaded }: { name: string; loaded: Loaded<Run[
         sort="-number"
         maxRows={12}
         loaded={loaded}
-        empty={<Empty title="The job has not run yet">Choose Run now to try it.</Empty>}
+        empty={<Empty title="The job has not run yet" />}
       />
     </>
   );

@@ -4,6 +4,7 @@ import { HttpError, masterPage } from "../lib/http";
 import { useLive } from "../lib/live";
 import { HOME } from "../lib/programs";
 import { href } from "../lib/route";
+import { staleness } from "../ui/stale";
 import { AppSummary } from "./answers";
 
 export type Kind = NonNullable<AppSummary["kind"]>;
@@ -51,6 +52,7 @@ export const links = {
   app: (id: string, tab?: string) => href(["apps", id], { tab }),
   logs: (id: string, task: string) => href(["apps", id], { tab: "logs", task }),
   project: (id: string) => href(["projects", ...id.split("/").filter(Boolean)]),
+  editProject: (id: string): string => `${links.project(id)}?edit=true`,
   volume: (name: string) => href(["volumes", ...name.split("/").filter(Boolean)]),
   edit: (id: string) => href(["apps", id, "edit"]),
   group: (id: string) => href(["apps"], { group: id === "/" ? "" : id }),
@@ -77,6 +79,10 @@ export function crumbsOfApp(id: string, ofService: boolean): { label: string; hr
   ];
 }
 
+/** This app deploys a project from its source. It belongs to the cluster, and is no service. */
+export const followerOf = (project: string) => `${project}/source.follower`;
+export const isFollower = (id = "") => id === followerOf(parentOf(id));
+
 /** Whether the definition is that of a service of a Compose file. */
 export function isService(definition: { labels?: unknown } | undefined): boolean {
   return !!(definition?.labels as Definition | undefined)?.QUORATE_COMPOSE_SERVICE;
@@ -101,11 +107,13 @@ interface Refusal {
 
 const refusalOf = (error: HttpError) => (error.body ?? {}) as Refusal;
 
-export function isLocked(error: HttpError): boolean {
-  return refusalOf(error).deployments !== undefined;
+/** What the parameter `force` would override. */
+export function obstacleOf(error: HttpError): string | undefined {
+  if (error.hasCode("loses-data")) return error.message.replace(/^the/, "The");
+  if (refusalOf(error).deployments === undefined) return undefined;
+  return "A deployment is still in progress. Continuing cancels it.";
 }
 
 export function forcible(error: HttpError): string | undefined {
-  if (isLocked(error)) return "A deployment is still in progress. Continuing cancels it.";
-  return refusalOf(error).warnings;
+  return staleness(error) ?? obstacleOf(error) ?? refusalOf(error).warnings;
 }

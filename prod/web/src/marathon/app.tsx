@@ -7,15 +7,16 @@ import { hostName } from "../lib/hosts";
 import { send } from "../lib/http";
 import { Loaded, useLive } from "../lib/live";
 import { HOME } from "../lib/programs";
-import { useMayChange } from "../lib/rights";
+import { inPageTerms } from "../lib/refusal";
+import { right, useMay } from "../lib/rights";
 import { href, useParam } from "../lib/route";
 import { ProjectPage } from "../projects/project";
 import { ProjectFiles, ProjectVersions } from "../projects/versions";
 import { Button, perform } from "../ui/actions";
 import { Events } from "../ui/events";
-import { Card, Json, Notice, Page, Status, Tabs, Time, toneOf, When } from "../ui/parts";
+import { Card, Json, Notice, Page, Seen, Status, Tabs, Time, toneOf, When } from "../ui/parts";
 import { AppList, AppSummary } from "./answers";
-import { crumbsOfApp, Definition, isService, Kind, links, parentOf, urls } from "./api";
+import { crumbsOfApp, Definition, isFollower, isService, Kind, links, parentOf, urls } from "./api";
 import { askToEnd } from "./deployments";
 import {
   askToDestroy,
@@ -44,44 +45,51 @@ export function useSummary(id: string) {
   };
 }
 
-function Actions({ app, kind, service }: { app: AppSummary; kind: Kind; service: boolean }) {
-  const { id, instances, deploymentId, job } = app;
+function Actions({ app, service }: { app: AppSummary; service: boolean }) {
+  const { id, kind, instances, deploymentId, job } = app;
   const isHeld = app.canary?.state === "held";
   const stop = service ? "Stop" : "Suspend";
-  if (!useMayChange("app", id)) return null;
+  const destroy = service ? askToDestroyService : askToDestroy;
+  const needs = right("deploy", id);
+  if (isFollower(id)) return <Button href={links.project(parentOf(id))}>Show its project</Button>;
   return (
     <>
       {isHeld && deploymentId && (
-        <Button kind="primary" onClick={() => askToPromote(id, deploymentId)}>
-          Promote
-        </Button>
-      )}
-      {isHeld && deploymentId && (
-        <Button onClick={() => askToEnd(deploymentId, id, true)}>Roll back</Button>
+        <>
+          <Button kind="primary" needs={needs} onClick={() => askToPromote(app, deploymentId)}>
+            Promote
+          </Button>
+          <Button needs={needs} onClick={() => askToEnd(deploymentId, id, true)}>
+            Roll back
+          </Button>
+        </>
       )}
       {job ? (
         <>
-          <Button kind="primary" onClick={() => runNow(job)}>
+          <Button kind="primary" needs={right("deploy", job)} onClick={() => runNow(job)}>
             Run now
           </Button>
-          <a class="button" href={jobLink(job)}>
-            Runs
-          </a>
+          <Button href={jobLink(job)}>Runs</Button>
         </>
       ) : (
-        <Button kind={isHeld ? "" : "primary"} onClick={() => askToScale(kind, id, instances)}>
+        <Button kind={isHeld ? "" : "primary"} needs={needs} onClick={() => askToScale(app)}>
           Scale
         </Button>
       )}
-      <a class="button" href={links.edit(id)}>
+      <Button needs={needs} href={links.edit(id)}>
         Edit
-      </a>
-      {kind === "app" && !app.job && <Button onClick={() => askToRestart(id)}>Restart</Button>}
-      {instances > 0 && <Button onClick={() => askToSuspend(kind, id, stop)}>{stop}</Button>}
-      <Button
-        kind="danger"
-        onClick={() => (service ? askToDestroyService(id) : askToDestroy(kind, id))}
-      >
+      </Button>
+      {kind === "app" && !job && (
+        <Button needs={needs} onClick={() => askToRestart(app)}>
+          Restart
+        </Button>
+      )}
+      {instances > 0 && (
+        <Button needs={needs} onClick={() => askToSuspend(app, stop)}>
+          {stop}
+        </Button>
+      )}
+      <Button kind="danger" needs={needs} onClick={() => destroy(app)}>
         Destroy
       </Button>
     </>
@@ -98,11 +106,14 @@ function Progress({ app }: { app: AppSummary }) {
   const isHeld = app.status === "Delayed" || app.status === "Failed";
   const retry = () => perform(send("DELETE", urls.delay(app.id)), "Launching again now");
   return (
-    <Notice tone={toneOf(app.status) === "busy" ? "busy" : "warn"} title={`${app.reason}.`}>
+    <Notice
+      tone={toneOf(app.status) === "busy" ? "busy" : "warn"}
+      title={`${inPageTerms(app.reason)}.`}
+    >
       <div class="line">
         {app.deploymentId && <a href={href(["deployments"])}>Show the deployment</a>}
         {isHeld && (
-          <Button kind="small" onClick={retry}>
+          <Button kind="small" needs={right("deploy", app.id)} onClick={retry}>
             Retry now
           </Button>
         )}
@@ -116,7 +127,7 @@ function Warnings({ app: { warnings } }: { app: AppSummary }) {
   return (
     <Notice tone="warn" title="The definition is not served as written">
       {warnings.map((warning) => (
-        <p key={warning}>{warning}</p>
+        <p key={warning}>{inPageTerms(warning)}</p>
       ))}
     </Notice>
   );
@@ -193,7 +204,8 @@ function Views({ app, definition, kind, version }: ViewProps & { kind: Kind; ver
       ),
     ],
   ]);
-  if (!useMayChange("app", id) || HOME !== "master" || app.job) views.delete("terminal");
+  const mayEnter = useMay(right("deploy", id)) && HOME === "master";
+  if (!mayEnter || app.job || isFollower(id)) views.delete("terminal");
   const tabs = [...views.keys()].map((value) => ({
     value,
     label: service && value === "configuration" ? "File" : format.sentence(value),
@@ -253,12 +265,16 @@ export function AppPage({ id }: { id: string }) {
     <Page
       title={id.slice(id.lastIndexOf("/") + 1)}
       crumbs={crumbsOfApp(id, service)}
-      status={app && <Status state={service ? stateOfService(app) : app.status} />}
+      status={
+        app && (
+          <Seen doubt={loaded.error}>
+            <Status state={service ? stateOfService(app) : app.status} />
+          </Seen>
+        )
+      }
       actions={
         app?.kind &&
-        (definition.data ?? definition.error) && (
-          <Actions app={app} kind={app.kind} service={service} />
-        )
+        (definition.data ?? definition.error) && <Actions app={app} service={service} />
       }
     >
       <When loaded={loaded}>{(data) => <Body app={data} definition={definition} />}</When>

@@ -1,12 +1,13 @@
 import * as format from "../lib/format";
 import { useLive } from "../lib/live";
+import { right } from "../lib/rights";
 import { href, useParam } from "../lib/route";
 import { Button } from "../ui/actions";
 import { Icon } from "../ui/icons";
 import { Empty, Page, Status } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
 import { AppList, AppSummary } from "./answers";
-import { Counts, crumbsOf, links, urls } from "./api";
+import { Counts, crumbsOf, isFollower, links, urls } from "./api";
 import { askToDestroyGroup, askToScaleGroup } from "./dialogs";
 import { HealthBar } from "./health";
 
@@ -40,7 +41,7 @@ const URGENCY = [
 function rowsOf(apps: AppSummary[], group: string, flat: boolean): Row[] {
   const prefix = group.replace(/\/?$/, "/");
   const rows = new Map<string, Row>();
-  for (const app of apps) {
+  for (const app of apps.filter(({ id }) => !isFollower(id))) {
     const path = app.id.slice(prefix.length);
     const name = flat ? path : (path.split("/")[0] ?? "");
     const isGroup = name !== path;
@@ -135,19 +136,23 @@ export function AppsPage() {
   const { data, error } = useLive<AppList>(urls.summaries(group), { every: 5000 });
   const isRoot = group === "/";
   const create = href(["new"], { group: isRoot ? "" : group });
+  const needs = right("deploy", group);
+  const shown = { id: group, version: data?.stamp };
   const actions = (
     <>
-      {!isRoot && (
+      {!isRoot && data && (
         <>
-          <Button onClick={() => askToScaleGroup(group)}>Scale</Button>
-          <Button kind="danger" onClick={() => askToDestroyGroup(group)}>
+          <Button needs={needs} onClick={() => askToScaleGroup(shown)}>
+            Scale
+          </Button>
+          <Button kind="danger" needs={needs} onClick={() => askToDestroyGroup(shown)}>
             Destroy
           </Button>
         </>
       )}
-      <a class="button primary" href={create}>
+      <Button kind="primary" needs={needs} href={create}>
         <Icon name="plus" /> New App
-      </a>
+      </Button>
     </>
   );
   return (
@@ -161,11 +166,7 @@ export function AppsPage() {
         columns={COLUMNS}
         sort="name"
         loaded={{ data: data && rowsOf(data.apps, group, search !== ""), error }}
-        empty={
-          <Empty title="No apps yet">
-            <a href={create}>Create one</a>. An ID and a command are enough.
-          </Empty>
-        }
+        empty={<Empty title="No apps yet">An ID and a command are enough for one.</Empty>}
       />
     </Page>
   );

@@ -3,14 +3,16 @@
 import { useEffect } from "preact/hooks";
 import { HttpError, open, Params, toError, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
+import { inPageTerms } from "../lib/refusal";
 import { href } from "../lib/route";
-import { problemsOf } from "../lib/refusal";
 import { session } from "../lib/session";
 import { Store, useStore } from "../lib/store";
 import { Button, toast } from "../ui/actions";
 import { Notice } from "../ui/parts";
+import { explained } from "../ui/request";
+import { ifUnchanged, NOTHING } from "../ui/stale";
 import { DeploymentProgress } from "./answers";
-import { isLocked } from "./api";
+import { obstacleOf } from "./api";
 
 export interface Change {
   /** The app, pod or group. */
@@ -18,6 +20,13 @@ export interface Change {
   method: string;
   url: string;
   body?: object;
+  /** The version or the stamp that the page has shown. A new app has none. */
+  version?: string;
+  /** Replaces `body` with one that is made from the version which the user has accepted. */
+  bodyFor?: (version: string) => Promise<object>;
+  force?: boolean;
+  /** What its success means, if that is not a deployed change: "/web is destroyed". */
+  outcome?: string;
   /** The page that can edit `body` again after a failure. */
   editor?: string[];
 }
@@ -35,26 +44,41 @@ interface Preview {
 const STORAGE_KEY = `deployments ${location.pathname}`;
 const started = new Store(JSON.parse(sessionStorage.getItem(STORAGE_KEY) ?? "[]") as Started[]);
 started.subscribe(() =>
-  sessionStorage.setItem(STORAGE_KEY, JSON.stringify(started.value, ["id", "deployment"])),
+  sessionStorage.setItem(
+    STORAGE_KEY,
+    JSON.stringify(started.value, ["id", "deployment", "outcome"]),
+  ),
 );
 session.subscribe(() => session.value.state === "closed" && started.set([]));
 
 /** What the user has been told, and so overrides by continuing. */
-const told = { lock: false, warnings: "" };
+const told = { force: false, warnings: "" };
 
-async function submit(change: Change, force: boolean, params?: Params): Promise<Response> {
-  try {
-    return await open(withQuery(change.url, { force, verify: true, ...params }), {
-      method: change.method,
-      headers: { "Content-Type": "application/json" },
-      body: change.body ? JSON.stringify(change.body) : null,
-    });
-  } catch (thrown) {
-    const error = toError(thrown);
-    told.lock = isLocked(error);
-    const all = problemsOf(error).map(({ message }) => message);
-    throw new HttpError(all.join("; ") || error.message, error.status, error.body, error.codes);
-  }
+type Submit = (params?: Params) => Promise<Response>;
+
+/** Runs `review`, which may throw, and then starts the deployment. */
+function start(change: Change, anyway: boolean, review?: (submit: Submit) => Promise<void>) {
+  if (!anyway) Object.assign(told, { force: false, warnings: "" });
+  return ifUnchanged(change.version, anyway, async (ifVersion) => {
+    const exists = ifVersion && ifVersion !== NOTHING;
+    const body = (exists && (await change.bodyFor?.(ifVersion))) || change.body;
+    const force = change.force ?? told.force;
+    const submit: Submit = (params) =>
+      open(withQuery(change.url, { force, ifVersion, verify: true, ...params }), {
+        method: change.method,
+        headers: { "Content-Type": "application/json" },
+        body: body ? JSON.stringify(body) : null,
+      }).catch(noteObstacle);
+    await review?.(submit);
+    const deployment = (await submit()).headers.get("Marathon-Deployment-Id");
+    if (!deployment) throw new Error("The answer names no deployment. Check the service.");
+    watch({ ...change, body, deployment });
+  });
+}
+
+function noteObstacle(thrown: unknown): never {
+  told.force ||= !!obstacleOf(toError(thrown));
+  throw thrown;
 }
 
 export function watch(change: Started): void {
@@ -62,31 +86,27 @@ export function watch(change: Started): void {
 }
 
 /** Resolves once the deployment has started. */
-export async function deploy(change: Change, force: boolean): Promise<void> {
-  const deployment = (await submit(change, force)).headers.get("Marathon-Deployment-Id");
-  if (!deployment) throw new Error("The answer names no deployment. Check the service.");
-  watch({ ...change, deployment });
-}
+export const deploy = (change: Change, anyway: boolean) => start(change, anyway);
 
 /** What the change will cost its users, such as an outage, according to a dry run. */
 export async function consequencesOf({ method, url }: Change): Promise<string[]> {
-  const response = await open(withQuery(url, { dryRun: true, verify: true }), { method });
+  told.force = false;
+  const target = withQuery(url, { dryRun: true, verify: true });
+  const response = await open(target, { method }).catch(noteObstacle);
   const { consequences = [] } = (await response.json()) as Preview;
-  return consequences.map(({ id, message }) => `${id}: ${message}`);
+  return consequences.map(({ id, message }) => inPageTerms(`${id}: ${message}`));
 }
 
-/** Like `deploy`, but first throws any consequences and warnings that the user has yet to accept. */
-export async function reviewAndDeploy(change: Change, anyway: boolean): Promise<void> {
-  if (!anyway) Object.assign(told, { lock: false, warnings: "" });
-  const preview = (await (await submit(change, told.lock, { dryRun: true })).json()) as Preview;
+async function review(submit: Submit): Promise<void> {
+  const preview = (await (await submit({ dryRun: true })).json()) as Preview;
   // Only a strict run names unknown keys. It repeats some of the other warnings.
   let flaws = "";
-  await submit(change, told.lock, { dryRun: true, strict: true }).catch((error: HttpError) => {
+  await submit({ dryRun: true, strict: true }).catch((error: HttpError) => {
     if (error.status !== 422) throw error;
-    flaws = error.message;
+    flaws = explained(error);
   });
   const others = (preview.warnings ?? [])
-    .flatMap((app) => app.warnings.map((text) => `${app.id}: ${text}`))
+    .flatMap((app) => app.warnings.map((text) => inPageTerms(`${app.id}: ${text}`)))
     .filter((text) => !flaws.includes(text));
   const consequences = (preview.consequences ?? []).map(({ id, message }) => `${id}: ${message}`);
   const warnings = [...new Set([...consequences, ...others]), flaws].join(" ").trim();
@@ -94,8 +114,10 @@ export async function reviewAndDeploy(change: Change, anyway: boolean): Promise<
     told.warnings = warnings;
     throw new HttpError(warnings, 409, { warnings });
   }
-  await deploy(change, told.lock);
 }
+
+/** Like `deploy`, but first throws any consequences and warnings that the user has yet to accept. */
+export const reviewAndDeploy = (change: Change, anyway: boolean) => start(change, anyway, review);
 
 /** The definition that this page has sent in that deployment. */
 export function definitionOf(deployment: string): object | undefined {
@@ -119,19 +141,19 @@ function rollbackText(rollback: DeploymentProgress | undefined): string {
 }
 
 function Report({ change }: { change: Started }) {
-  const { id, deployment, editor } = change;
+  const { id, deployment, editor, outcome = `The change of ${id} is deployed` } = change;
   const { data, error } = useOutcome(deployment);
   const rollback = useOutcome(data?.rollbackId).data;
   useEffect(() => {
-    if (data?.state === "succeeded") toast(`The change of ${id} is deployed`);
+    if (data?.state === "succeeded") toast(outcome);
     else if (data?.state === "cancelled") toast(`The change of ${id} was cancelled`, "warn");
     else return;
     dismiss(deployment);
-  }, [data?.state, id, deployment]);
+  }, [data?.state, id, deployment, outcome]);
   if (data?.state !== "failed" && (!error || error.transient)) return null;
   return (
     <Notice tone="bad" title={`The change of ${id} has ${data ? "failed" : "an unknown outcome"}`}>
-      <p>{data?.reason ?? error?.message}</p>
+      <p>{inPageTerms(data?.reason ?? error?.message ?? "")}</p>
       {data && <p>{data.rollbackId ? rollbackText(rollback) : "The change stays in place."}</p>}
       <div class="line">
         {editor && <a href={href(editor, { from: deployment })}>Correct it</a>}

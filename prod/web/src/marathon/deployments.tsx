@@ -1,12 +1,13 @@
 import * as format from "../lib/format";
 import { send, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
-import { useMayChange } from "../lib/rights";
+import { inPageTerms } from "../lib/refusal";
+import { right } from "../lib/rights";
 import { href } from "../lib/route";
 import { ask, Button } from "../ui/actions";
 import { Card, Empty, Meter, Page, Status, Time, When } from "../ui/parts";
 import { DeploymentProgress } from "./answers";
-import { Deployment, links, urls } from "./api";
+import { Deployment, forcible, isFollower, links, urls } from "./api";
 import { deploy } from "./changes";
 import { askToPromote } from "./dialogs";
 import { HealthBar } from "./health";
@@ -33,9 +34,10 @@ export function askToEnd(id: string, subject: string, rollBack: boolean): void {
     verb: rollBack ? "Roll back" : "Stop",
     danger: true,
     done: rollBack ? "Rolling back" : "Stopped the deployment",
-    run: () =>
+    forcible,
+    run: (_, anyway) =>
       rollBack
-        ? deploy({ id: subject, method: "POST", url }, false)
+        ? deploy({ id: subject, method: "POST", url, outcome: `${subject} is rolled back` }, anyway)
         : send("DELETE", withQuery(`v2/deployments/${id}`, { force: true })),
   });
 }
@@ -47,7 +49,7 @@ function DeploymentCard({ deployment }: { deployment: Deployment }) {
   }).data;
   const { currentStep = 0, totalSteps = 0, actions = [] } = progress ?? {};
   const [first = "", ...others] = [...deployment.affectedApps, ...deployment.affectedPods];
-  const mayChange = useMayChange("app", first);
+  const needs = right("deploy", first);
   const done = [
     { kind: "good", value: Math.max(0, currentStep - 1) },
     { kind: "busy", value: Math.min(1, currentStep) },
@@ -64,16 +66,14 @@ function DeploymentCard({ deployment }: { deployment: Deployment }) {
           <Meter total={totalSteps} segments={done} label={step} />
           {totalSteps > 0 && step}
         </span>
-        {mayChange && (
-          <>
-            <Button kind="small" onClick={() => askToEnd(id, first, true)}>
-              Roll back
-            </Button>
-            <Button kind="small danger" onClick={() => askToEnd(id, first, false)}>
-              Stop
-            </Button>
-          </>
+        {!progress?.rollbackOf && (
+          <Button kind="small" needs={needs} onClick={() => askToEnd(id, first, true)}>
+            Roll back
+          </Button>
         )}
+        <Button kind="small danger" needs={needs} onClick={() => askToEnd(id, first, false)}>
+          Stop
+        </Button>
       </div>
     </>
   );
@@ -86,8 +86,8 @@ function DeploymentCard({ deployment }: { deployment: Deployment }) {
               {format.sentence(action.action.replace(/Application|Pod/, ""))}
               <a href={links.app(action.id)}>{action.id}</a>
               <Status state={action.status} />
-              {mayChange && action.canary?.state === "held" && (
-                <Button kind="small primary" onClick={() => askToPromote(action.id, id)}>
+              {action.canary?.state === "held" && (
+                <Button kind="small primary" needs={needs} onClick={() => askToPromote(action, id)}>
                   Promote
                 </Button>
               )}
@@ -97,7 +97,7 @@ function DeploymentCard({ deployment }: { deployment: Deployment }) {
               </span>
             </div>
             <HealthBar counts={action} />
-            {action.reason && <p class="muted">{action.reason}.</p>}
+            {action.reason && <p class="muted">{inPageTerms(action.reason)}.</p>}
           </li>
         ))}
       </ul>
@@ -106,10 +106,13 @@ function DeploymentCard({ deployment }: { deployment: Deployment }) {
 }
 
 export function DeploymentsPage() {
-  const loaded = useLive<Deployment[]>("v2/deployments");
+  const { data, error } = useLive<Deployment[]>("v2/deployments");
+  const ofUsers = data?.filter(
+    ({ affectedApps, affectedPods }) => ![...affectedApps, ...affectedPods].every(isFollower),
+  );
   return (
     <Page title="Deployments">
-      <When loaded={loaded}>
+      <When loaded={{ data: ofUsers, error }}>
         {(all) => (
           <>
             {all.slice(0, MAX_SHOWN).map((one) => (

@@ -5,49 +5,61 @@ import { get, send, withQuery } from "../lib/http";
 import { navigate } from "../lib/route";
 import { ask } from "../ui/actions";
 import { Input } from "../ui/fields";
+import { ifUnchanged, staleness } from "../ui/stale";
+import { AppSummary } from "./answers";
 import { Definition, forcible, Kind, links, parentOf, urls, withoutVersion } from "./api";
-import { consequencesOf, deploy, reviewAndDeploy, watch } from "./changes";
+import { consequencesOf, deploy, watch } from "./changes";
 
-export function replace(kind: Kind, id: string, body: object, anyway: boolean): Promise<void> {
-  const url = withQuery(urls.spec(kind, id), { partialUpdate: false });
-  return reviewAndDeploy({ id, method: "PUT", url, body, editor: ["apps", id, "edit"] }, anyway);
+/** An app, a pod or a group, as the page has shown it. A group's version is its stamp. */
+export type Shown = Pick<AppSummary, "id" | "kind" | "version">;
+
+function scale({ id, kind = "app", version }: Shown, instances: number, anyway: boolean) {
+  const outcome = instances > 0 ? `${id} is scaled to ${instances}` : `${id} is stopped`;
+  const change = { id, version, outcome, url: urls.spec(kind, id) };
+  if (kind === "app") return deploy({ ...change, method: "PATCH", body: { instances } }, anyway);
+  const bodyFor = async (accepted: string) => ({
+    ...withoutVersion(await get<Definition>(urls.version(kind, id, accepted))),
+    scaling: { kind: "fixed", instances },
+  });
+  return deploy({ ...change, method: "PUT", bodyFor }, anyway);
 }
 
-async function scale(kind: Kind, id: string, instances: number, force: boolean): Promise<void> {
-  const url = urls.spec(kind, id);
-  if (kind === "app") return deploy({ id, method: "PATCH", url, body: { instances } }, force);
-  const pod = withoutVersion(await get<Definition>(url));
-  const body = { ...pod, scaling: { kind: "fixed", instances } };
-  return deploy({ id, method: "PUT", url, body }, force);
-}
-
-export function askToScale(kind: Kind, id: string, instances: number): void {
+export function askToScale(app: AppSummary): void {
+  const { id, instances } = app;
   ask({
     title: `Scale ${id}`,
     body: (
-      <Input name="count" type="number" step={1} label="Instances" initial={instances} required />
+      <Input
+        name="instances"
+        type="number"
+        step={1}
+        label="Instances"
+        initial={instances}
+        required
+      />
     ),
     verb: "Scale",
     done: `Scaling ${id}`,
     forcible,
-    run: (input, force) => scale(kind, id, Number(input("count")), force),
+    run: (input, anyway) => scale(app, Number(input("instances")), anyway),
   });
 }
 
-export function askToSuspend(kind: Kind, id: string, verb: "Suspend" | "Stop"): void {
+export function askToSuspend(app: Shown, verb: "Suspend" | "Stop"): void {
   ask({
-    title: `${verb} ${id}?`,
+    title: `${verb} ${app.id}?`,
     body: <p>All instances are stopped. The definition stays, and scaling up starts it again.</p>,
     verb,
     danger: true,
-    done: `Stopping ${id}`,
+    done: `Stopping ${app.id}`,
     forcible,
-    run: (_, force) => scale(kind, id, 0, force),
+    run: (_, anyway) => scale(app, 0, anyway),
   });
 }
 
-export function askToRestart(id: string): void {
-  const change = { id, method: "POST", url: `${urls.spec("app", id)}/restart` };
+export function askToRestart({ id, version }: Shown): void {
+  const url = `${urls.spec("app", id)}/restart`;
+  const change = { id, version, method: "POST", url, outcome: `${id} is restarted` };
   ask({
     title: `Restart ${id}?`,
     body: <p>All instances are restarted, and the restart is verified as a deployment is.</p>,
@@ -55,29 +67,37 @@ export function askToRestart(id: string): void {
     verb: "Restart",
     done: `Restarting ${id}`,
     forcible,
-    run: (_, force) => deploy(change, force),
+    run: (_, anyway) => deploy(change, anyway),
   });
 }
 
-export function askToPromote(id: string, deployment: string): void {
+export function askToPromote({ id, version }: Shown, deployment: string): void {
   ask({
     title: `Promote the canaries of ${id}?`,
     body: <p>The upgrade continues, and replaces all remaining instances.</p>,
     verb: "Promote",
     done: `Promoted ${id}`,
-    run: () => send("POST", urls.promote(id)).then(() => watch({ id, deployment })),
+    forcible: staleness,
+    run: async (_, anyway) => {
+      await ifUnchanged(version, anyway, (ifVersion) =>
+        send("POST", withQuery(urls.promote(id), { ifVersion })),
+      );
+      watch({ id, deployment });
+    },
   });
 }
 
-function askToRemove(url: string, id: string, consequence: string, next?: string): void {
+function askToRemove(url: string, { id, version }: Shown, consequence: string, next?: string) {
+  const outcome = `${id} is destroyed`;
   ask({
     title: `Destroy ${id}?`,
     body: <p>{consequence}</p>,
     verb: "Destroy",
     danger: true,
     done: `Destroying ${id}`,
-    run: async () => {
-      await deploy({ id, method: "DELETE", url }, true);
+    forcible: staleness,
+    run: async (_, anyway) => {
+      await deploy({ id, version, outcome, method: "DELETE", url, force: true }, anyway);
       navigate(next ?? links.group(parentOf(id)));
     },
   });
@@ -88,34 +108,34 @@ const KEPT_OF_APPS =
   "otherwise; see 'mesos volume'. Nothing else can be brought back.";
 const KEPT_OF_SERVICES = "Volumes, backups and secrets stay, and the next deployment finds them.";
 
-export function askToDestroy(kind: Kind, id: string): void {
+export function askToDestroy(app: Shown): void {
   const consequence = "Its instances are killed, and its definition is deleted.";
-  askToRemove(urls.spec(kind, id), id, `${consequence} ${KEPT_OF_APPS}`);
+  askToRemove(urls.spec(app.kind ?? "app", app.id), app, `${consequence} ${KEPT_OF_APPS}`);
 }
 
-export function askToDestroyService(id: string): void {
+export function askToDestroyService(app: Shown): void {
   const consequence =
     "The service is stopped and removed until its Compose file is deployed again.";
-  const next = links.project(parentOf(id));
-  askToRemove(urls.spec("app", id), id, `${consequence} ${KEPT_OF_SERVICES}`, next);
+  const next = links.project(parentOf(app.id));
+  askToRemove(urls.spec("app", app.id), app, `${consequence} ${KEPT_OF_SERVICES}`, next);
 }
 
-export function askToDestroyGroup(id: string, next?: string): void {
+export function askToDestroyGroup(group: Shown, next?: string): void {
   const consequence = "Every app and pod in the group is deleted.";
-  askToRemove(urls.group(id), id, `${consequence} ${KEPT_OF_APPS}`, next);
+  askToRemove(urls.group(group.id), group, `${consequence} ${KEPT_OF_APPS}`, next);
 }
 
-export function askToDestroyProject(id: string, next: string): void {
+export function askToDestroyProject(group: Shown, next: string): void {
   const consequence = "All its services and jobs are removed, and its routes no longer answer.";
-  askToRemove(urls.group(id), id, `${consequence} ${KEPT_OF_SERVICES}`, next);
+  askToRemove(urls.group(group.id), group, `${consequence} ${KEPT_OF_SERVICES}`, next);
 }
 
-export function askToScaleGroup(id: string): void {
+export function askToScaleGroup({ id, version }: Shown): void {
   ask({
     title: `Scale ${id}`,
     body: (
       <Input
-        name="factor"
+        name="scaleBy"
         type="number"
         label="Factor"
         hint="The instances of each app in the group are multiplied by this. 0 suspends them."
@@ -126,9 +146,10 @@ export function askToScaleGroup(id: string): void {
     verb: "Scale",
     done: `Scaling ${id}`,
     forcible,
-    run: (input, force) => {
-      const body = { scaleBy: Number(input("factor")) };
-      return deploy({ id, method: "PUT", url: urls.group(id), body }, force);
+    run: (input, anyway) => {
+      const body = { scaleBy: Number(input("scaleBy")) };
+      const outcome = `${id} is scaled`;
+      return deploy({ id, version, outcome, method: "PUT", url: urls.group(id), body }, anyway);
     },
   });
 }

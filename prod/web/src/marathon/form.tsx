@@ -230,7 +230,9 @@ function Command({ draft, service }: Props) {
   const hasWords = useRef(!cmd && (service || args.length > 0)).current;
   const shared = { label: "Command", lines: 3, wide: true, code: true };
   if (!hasWords) {
-    const hint = "It runs in a shell, and is started again whenever it ends.";
+    const hint =
+      "It runs in a shell. If it ends within its first 5 s, the deployment is rolled back; later, " +
+      "it is started again. A command that only runs briefly belongs in a job.";
     return (
       <DraftInput
         {...shared}

@@ -1,6 +1,7 @@
-import { useMayChange } from "../lib/rights";
+import { right } from "../lib/rights";
 import { href } from "../lib/route";
 import { Button } from "../ui/actions";
+import { text } from "../ui/columns";
 import { Empty, Status, Time } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
 import { Kind, links, useInfo } from "./api";
@@ -22,7 +23,6 @@ export function Instances(props: { kind: Kind; id: string; silent: string[]; ser
   const rows = data?.map((row) =>
     silent.includes(row.task) ? { ...row, state: "unreachable", health: "" } : row,
   );
-  const mayChange = useMayChange("app", id);
   const link = useSandboxLink();
   const columns: Column<TaskRow>[] = [
     {
@@ -44,6 +44,9 @@ export function Instances(props: { kind: Kind; id: string; silent: string[]; ser
         <span title={row.cause}>{row.health ? <Status state={row.health} /> : "–"}</span>
       ),
     },
+    ...(rows?.some(({ cause }) => cause)
+      ? [{ ...text("Failed check", (row: TaskRow) => row.cause ?? "", true), prose: true }]
+      : []),
     {
       key: "address",
       title: "Address",
@@ -72,11 +75,13 @@ export function Instances(props: { kind: Kind; id: string; silent: string[]; ser
           <a class="button small" href={link(row.task, "sandbox")}>
             {service ? "Files" : "Sandbox"}
           </a>{" "}
-          {mayChange && (
-            <Button kind="small danger" onClick={() => askToKill(kind, id, row.instance)}>
-              Kill
-            </Button>
-          )}
+          <Button
+            kind="small danger"
+            needs={right("deploy", id)}
+            onClick={() => askToKill(kind, id, row.instance)}
+          >
+            Kill
+          </Button>
         </>
       ),
     },

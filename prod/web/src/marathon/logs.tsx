@@ -7,7 +7,7 @@ import { useParam } from "../lib/route";
 import { kindText, PastEvent, useHistory } from "../ui/events";
 import { MergedOutput, useMoment } from "../ui/merged_output";
 import { Notice, Pending } from "../ui/parts";
-import { Kind } from "./api";
+import { isFollower, Kind } from "./api";
 import { labelIn, useTasks } from "./tasks";
 
 const ALL = "all";
@@ -19,7 +19,8 @@ const MAX_ENDED = { usual: 20, asked: 100 };
 
 /** The ends of the tasks of `id` and of the runs of `jobs`, oldest first. */
 function useEnds(id: string, jobs: string[]): PastEvent[] {
-  const own = useHistory(id, true).data?.events ?? [];
+  const events = useHistory(id, true).data?.events ?? [];
+  const own = events.filter(({ name }) => name === id || !isFollower(name));
   const names = jobs.map((job) => `job:${job}`);
   const runs = useHistory(names.length === 1 ? names[0] : "", true, names.length > 0).data?.events;
   const all = [...own, ...(runs ?? []).filter(({ name }) => names.includes(name))];

@@ -3,7 +3,7 @@
 import { appOfTask, shortId } from "../lib/format";
 import { hostName } from "../lib/hosts";
 import { Loaded, useLive } from "../lib/live";
-import { Kind, urls } from "./api";
+import { isFollower, Kind, urls } from "./api";
 
 interface AppTask {
   id: string;
@@ -100,5 +100,6 @@ export function useTasks(kind: Kind | "group", id: string): Loaded<TaskRow[]> {
       ? `${urls.spec("app", id)}/*/tasks`
       : `${urls.spec(kind, id)}${kind === "app" ? "/tasks" : "::status"}`;
   const { data, error } = useLive<{ tasks?: AppTask[]; instances?: PodInstance[] }>(url);
-  return { data: data?.tasks?.map(appRow) ?? data?.instances?.flatMap(podRows), error };
+  const tasks = data?.tasks?.filter((task) => kind !== "group" || !isFollower(appOfTask(task.id)));
+  return { data: tasks?.map(appRow) ?? data?.instances?.flatMap(podRows), error };
 }

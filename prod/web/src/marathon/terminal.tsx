@@ -3,14 +3,14 @@
 import { FitAddon } from "@xterm/addon-fit";
 import { Terminal as Xterm } from "@xterm/xterm";
 import "@xterm/xterm/css/xterm.css";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useContext, useEffect, useRef, useState } from "preact/hooks";
 import { toError } from "../lib/http";
 import { useParam } from "../lib/route";
 import { redirectInlineStyles } from "../lib/strict_styles";
 import { bytesOf, TerminalSession } from "../lib/terminal";
 import { splitWords } from "../lib/words";
 import { Button } from "../ui/actions";
-import { Card, Empty, Pending } from "../ui/parts";
+import { Blank, Card, Pending, Sight } from "../ui/parts";
 import { Kind } from "./api";
 import { useTasks } from "./tasks";
 
@@ -73,11 +73,17 @@ function Screen({ launch }: { launch: Launch }) {
 export function Terminal({ kind, id }: { kind: Kind; id: string }) {
   const { data, error } = useTasks(kind, id);
   const [asked, choose] = useParam("task");
+  const { doubt } = useContext(Sight);
   const [line, setLine] = useState("");
   const [launches, setLaunches] = useState<Launch[]>([]);
   const running = data?.filter(({ state }) => state === "TASK_RUNNING") ?? [];
-  const task = (running.find((row) => row.task === asked) ?? running[0])?.task;
   const launch = launches.at(-1);
+  const task = (launch ?? running.find((row) => row.task === asked) ?? running[0])?.task;
+  // A shell moves to the chosen instance. Another command might harm there, so it waits for Open.
+  const switchTo = (next: string) => {
+    choose(next);
+    setLaunches(launch?.command === SHELL ? [...launches, { task: next, command: SHELL }] : []);
+  };
   const words = splitWords(line);
   const tools = task && (
     <form
@@ -91,8 +97,11 @@ export function Terminal({ kind, id }: { kind: Kind; id: string }) {
         class="instance"
         aria-label="Instance"
         value={task}
-        onChange={(event) => choose(event.currentTarget.value)}
+        onChange={(event) => switchTo(event.currentTarget.value)}
       >
+        {!running.some((row) => row.task === task) && (
+          <option value={task}>An instance that has ended</option>
+        )}
         {running.map((row) => (
           <option value={row.task}>{`${row.name} on ${row.address}`}</option>
         ))}
@@ -104,7 +113,9 @@ export function Terminal({ kind, id }: { kind: Kind; id: string }) {
         value={line}
         onInput={(event) => setLine(event.currentTarget.value)}
       />
-      <button class="button primary">Open</button>
+      <button class="button primary" disabled={!!doubt}>
+        Open
+      </button>
       {launch && <Button onClick={() => setLaunches([])}>Close</Button>}
       {!words && <small class="error">A quote is not closed.</small>}
     </form>
@@ -116,9 +127,9 @@ export function Terminal({ kind, id }: { kind: Kind; id: string }) {
       ) : !data ? (
         <Pending error={error} />
       ) : (
-        <Empty title={task ? "Open a terminal in the container" : "No instance is running"}>
+        <Blank title={task ? "Open a terminal in the container" : "No instance is running"}>
           The audit log records who opens one. Leaving this tab ends its command.
-        </Empty>
+        </Blank>
       )}
     </Card>
   );

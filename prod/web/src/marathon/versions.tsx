@@ -2,9 +2,10 @@ import { diffLines } from "diff";
 import * as format from "../lib/format";
 import { withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
+import { right } from "../lib/rights";
 import { useParam } from "../lib/route";
 import { ask, Button } from "../ui/actions";
-import { Card, Empty, Status, Tabs, When } from "../ui/parts";
+import { Blank, Card, Status, Tabs, When } from "../ui/parts";
 import { Definition, forcible, Kind, urls, withoutVersion } from "./api";
 import { consequencesOf, deploy } from "./changes";
 
@@ -19,7 +20,7 @@ export function TextDiff({ before, after }: { before?: string; after?: string })
   const whole = (text?: string) => (text ? text.replace(/\n?$/, "\n") : "");
   const parts = diffLines(whole(before), whole(after));
   if (!parts.some((part) => part.added || part.removed)) {
-    return <Empty title="No differences">A restart also creates a version.</Empty>;
+    return <Blank title="No differences">A restart also creates a version.</Blank>;
   }
   return (
     <pre class="code diff" tabIndex={0} aria-label="Differences">
@@ -55,7 +56,7 @@ function Changes({
   const after = useLive<Definition>(urls.version(kind, id, version), { gap: Infinity });
   const before = useLive<Definition>(base && urls.version(kind, id, base), { gap: Infinity });
   const url = withQuery(urls.rollback(id), { version, keepInstances: false });
-  const change = { id, method: "POST", url };
+  const change = { id, method: "POST", url, version: current, outcome: `${id} is rolled back` };
   const rollBack = () =>
     ask({
       title: `Roll ${id} back?`,
@@ -69,7 +70,7 @@ function Changes({
       verb: "Roll back",
       done: `Rolling ${id} back`,
       forcible,
-      run: (_, force) => deploy(change, force),
+      run: (_, anyway) => deploy(change, anyway),
     });
   const tabs = [
     { value: "change", label: "What it changed" },
@@ -86,7 +87,9 @@ function Changes({
       />
       {definition && version !== current && (
         <div class="actions">
-          <Button onClick={rollBack}>Roll back to this version</Button>
+          <Button needs={right("deploy", id)} onClick={rollBack}>
+            Roll back to this version
+          </Button>
         </div>
       )}
     </>

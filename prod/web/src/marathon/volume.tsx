@@ -4,10 +4,11 @@ import { ProblemList, useProblemsOf } from "../cluster/problems";
 import * as format from "../lib/format";
 import { hostName } from "../lib/hosts";
 import { useLive } from "../lib/live";
-import { useAdministers, useMayChange } from "../lib/rights";
+import { inPageTerms } from "../lib/refusal";
+import { APPS, overAll, right } from "../lib/rights";
 import { href } from "../lib/route";
 import { Button } from "../ui/actions";
-import { Card, Empty, Facts, Notice, Page, Pending, Status, Time } from "../ui/parts";
+import { Card, Dated, Empty, Facts, Notice, Page, Pending, Status, Time } from "../ui/parts";
 import { Backups, Transfer, TransferList, Volume, VolumeList } from "./answers";
 import { links } from "./api";
 import * as dialogs from "./volume_dialogs";
@@ -22,26 +23,30 @@ import {
 } from "./volumes_page";
 
 const MAX_BACKUPS = 100;
+/** The tasks of a backup run as root, with any path and any secret. */
+const NAMES_REPOSITORY = overAll(right("administer", APPS));
 
 /** The ID of a backup begins with its time: "20260131T235900Z-7". */
 function timeOfBackup(id: string): string {
   return id.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z.*/, "$1-$2-$3T$4:$5:$6Z");
 }
 
-function LatestTransfer({ transfer, mayChange }: { transfer: Transfer; mayChange: boolean }) {
+function LatestTransfer({ transfer }: { transfer: Transfer }) {
   const { volume, state, finishedAt, warnings = [], newVolumes = [] } = transfer;
   const kind = transfer.kind === "revert" ? "restore" : transfer.kind;
   if (!finishedAt) {
     return (
       <Notice tone="busy" title={`The ${kind} is ${state}`}>
         <p>{progressOf(transfer)}</p>
-        {mayChange && (
-          <p>
-            <Button kind="small danger" onClick={() => dialogs.askToCancel(volume, kind)}>
-              End the {kind}
-            </Button>
-          </p>
-        )}
+        <p>
+          <Button
+            kind="small danger"
+            needs={right("administer", volume)}
+            onClick={() => dialogs.askToCancel(transfer, kind)}
+          >
+            End the {kind}
+          </Button>
+        </p>
       </Notice>
     );
   }
@@ -50,7 +55,7 @@ function LatestTransfer({ transfer, mayChange }: { transfer: Transfer; mayChange
   return (
     <Notice tone={tone} title={`The latest ${kind} has ${state}`}>
       {[error, ...warnings].filter(Boolean).map((line) => (
-        <p key={line}>{line}</p>
+        <p key={line}>{inPageTerms(line, { as: dialogs.AS_NEW })}</p>
       ))}
       {!error &&
         newVolumes.map((name) => (
@@ -85,26 +90,33 @@ function Details({ volume }: { volume: Volume }) {
   );
 }
 
-function BackupList(props: { name: string; backups?: Backups; mayChange: boolean }) {
-  const { name, backups, mayChange } = props;
+const nameOfBackup = (id: string) => `the backup of ${format.date(timeOfBackup(id))}`;
+
+function BackupList({ volume, backups }: { volume: Volume; backups?: Backups }) {
+  const { name } = volume;
   const ids = [...(backups?.ids ?? [])].sort().reverse().slice(0, MAX_BACKUPS);
-  const tools = useAdministers() && (
+  const tools = (
     <div class="actions">
-      <Button kind="small" onClick={() => dialogs.askToSchedule(name, backups)}>
+      <Button
+        kind="small"
+        needs={NAMES_REPOSITORY}
+        onClick={() => dialogs.askToSchedule(name, backups)}
+      >
         Schedule
       </Button>
       {!!backups?.everySeconds && (
-        <Button kind="small danger" onClick={() => dialogs.askToUnschedule(name)}>
+        <Button
+          kind="small danger"
+          needs={NAMES_REPOSITORY}
+          onClick={() => dialogs.askToUnschedule(name)}
+        >
           End schedule
         </Button>
       )}
     </div>
   );
   const restore = (id: string) =>
-    dialogs.askToRestore(name, `the backup of ${format.date(timeOfBackup(id))}`, {
-      kind: "restore",
-      backup: id,
-    });
+    dialogs.askToRestore(volume, nameOfBackup(id), { kind: "restore", backup: id });
   return (
     <Card title="Backups" tools={tools}>
       {backups && (
@@ -124,13 +136,11 @@ function BackupList(props: { name: string; backups?: Backups; mayChange: boolean
           <li key={id}>
             <div class="line">
               <span title={id}>{format.date(timeOfBackup(id))}</span>
-              {mayChange && (
-                <span class="actions">
-                  <Button kind="small" onClick={() => restore(id)}>
-                    Restore
-                  </Button>
-                </span>
-              )}
+              <span class="actions">
+                <Button kind="small" needs={right("administer", name)} onClick={() => restore(id)}>
+                  Restore
+                </Button>
+              </span>
             </div>
           </li>
         ))}
@@ -139,37 +149,47 @@ function BackupList(props: { name: string; backups?: Backups; mayChange: boolean
   );
 }
 
-function KeptCopy(props: { copy: Volume; mayChange: boolean; replaces: boolean }) {
-  const { copy, mayChange, replaces } = props;
-  const restore = () =>
-    dialogs.askToRestore(copy.name, `the copy on ${hostName(copy.host)}`, {
-      kind: "revert",
-      copy: copy.copyId,
-    });
+function originOf({ replacedAt, replacedBy, replacedByBackup, createdAt }: Volume): string {
+  if (!replacedAt) return `Created on ${format.date(createdAt)}`;
+  const causes: Record<string, string | undefined> = {
+    restore: ` by ${replacedByBackup ? nameOfBackup(replacedByBackup) : "a backup"}`,
+    revert: " by another kept copy",
+    move: " by a move",
+    import: " by an import",
+  };
+  return `Replaced on ${format.date(replacedAt)}${causes[replacedBy ?? ""] ?? ""}`;
+}
+
+function KeptCopy({ copy, current }: { copy: Volume; current?: Volume }) {
+  const needs = right("administer", copy.name);
+  const source = { kind: "revert", copy: copy.copyId };
   return (
     <li>
       <div class="line">
         <strong>{hostName(copy.host)}</strong>
+        {copy.usedBytes !== undefined && format.bytes(copy.usedBytes)}
         <VolumeStatus state={copy.state} />
         {copy.laterWrites && <Status state="may have later writes" tone="warn" />}
-        {mayChange && (
-          <span class="actions">
-            {replaces && copy.state !== "incomplete" && (
-              <Button kind="small" onClick={restore}>
-                Restore
-              </Button>
-            )}
-            <Button kind="small danger" onClick={() => dialogs.askToDestroy(copy)}>
-              Destroy
+        <span class="actions">
+          {current && copy.state !== "incomplete" && (
+            <Button
+              kind="small"
+              needs={needs}
+              onClick={() => dialogs.askToRestore(current, dialogs.nameOfCopy(copy), source)}
+            >
+              Restore
             </Button>
-          </span>
-        )}
+          )}
+          <Button kind="small danger" needs={needs} onClick={() => dialogs.askToDestroy(copy)}>
+            Destroy
+          </Button>
+        </span>
       </div>
       <p class="muted">
-        Created <Time at={copy.createdAt} />
+        {originOf(copy)}
         {copy.expiresAt && (
           <>
-            , expires <Time at={copy.expiresAt} />
+            ; expires <Time at={copy.expiresAt} />
           </>
         )}
       </p>
@@ -178,13 +198,20 @@ function KeptCopy(props: { copy: Volume; mayChange: boolean; replaces: boolean }
 }
 
 function Actions({ volume, backups }: { volume: Volume; backups?: Backups }) {
+  const needs = right("administer", volume.name);
   return (
     <>
-      <Button kind="primary" onClick={() => dialogs.askToBackUp(volume.name, backups)}>
+      <Button
+        kind="primary"
+        needs={backups ? needs : NAMES_REPOSITORY}
+        onClick={() => dialogs.askToBackUp(volume.name, backups)}
+      >
         Back up
       </Button>
-      <Button onClick={() => dialogs.askToMove(volume)}>Move</Button>
-      <Button kind="danger" onClick={() => dialogs.askToDelete(volume.name)}>
+      <Button needs={needs} onClick={() => dialogs.askToMove(volume)}>
+        Move
+      </Button>
+      <Button kind="danger" needs={needs} onClick={() => dialogs.askToDelete(volume)}>
         Delete
       </Button>
     </>
@@ -198,7 +225,6 @@ export function VolumePage({ name }: { name: string }) {
     LIVE,
   );
   const work = useLive<TransferList>(`v2/quorate/transfers${path}`, LIVE);
-  const mayChange = useMayChange("app", name);
   const problems = useProblemsOf([name]).filter(({ subject }) => subject === `volume:${name}`);
   const copies = data?.volumes.filter((one) => one.kind === "named" && one.name === name);
   const crumbs = [{ label: "Volumes and backups", href: href(["volumes"]) }];
@@ -216,14 +242,20 @@ export function VolumePage({ name }: { name: string }) {
     );
   }
   const current = copies.find(isCurrent);
-  const kept = copies.filter((copy) => copy !== current);
+  const kept = copies
+    .filter((copy) => copy !== current)
+    .sort((a, b) => (b.replacedAt ?? "").localeCompare(a.replacedAt ?? ""));
   const backups = work.data.backups.find(({ instanceId }) => !instanceId);
   const { transfers } = work.data;
   const latest = transfers.find(({ finishedAt }) => !finishedAt) ?? transfers.at(-1);
   const actions = current ? (
     <Actions volume={current} backups={backups} />
   ) : (
-    <Button kind="primary" onClick={() => dialogs.askToUndelete(name)}>
+    <Button
+      kind="primary"
+      needs={right("deploy", name)}
+      onClick={() => dialogs.askToUndelete(name)}
+    >
       Undelete
     </Button>
   );
@@ -232,21 +264,23 @@ export function VolumePage({ name }: { name: string }) {
       title={name}
       crumbs={crumbs}
       status={<VolumeStatus state={current ? stateOf(current) : "deleted"} />}
-      actions={mayChange && actions}
+      actions={actions}
     >
-      <ProblemList problems={problems} />
-      {current && latest && <LatestTransfer transfer={latest} mayChange={mayChange} />}
-      {current && <Details volume={current} />}
-      {current && <BackupList name={name} backups={backups} mayChange={mayChange} />}
-      {kept.length > 0 && (
-        <Card title="Kept copies">
-          <ul class="list">
-            {kept.map((copy) => (
-              <KeptCopy key={copy.copyId} copy={copy} mayChange={mayChange} replaces={!!current} />
-            ))}
-          </ul>
-        </Card>
-      )}
+      <Dated error={error ?? work.error}>
+        <ProblemList problems={problems} />
+        {current && latest && <LatestTransfer transfer={latest} />}
+        {current && <Details volume={current} />}
+        {current && <BackupList volume={current} backups={backups} />}
+        {kept.length > 0 && (
+          <Card title="Kept copies">
+            <ul class="list">
+              {kept.map((copy) => (
+                <KeptCopy key={copy.copyId} copy={copy} current={current} />
+              ))}
+            </ul>
+          </Card>
+        )}
+      </Dated>{" "}
     </Page>
   );
 }

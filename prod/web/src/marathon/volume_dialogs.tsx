@@ -3,13 +3,15 @@
 import { useState } from "preact/hooks";
 import * as format from "../lib/format";
 import { hostName } from "../lib/hosts";
-import { HttpError, open, Params, send, withQuery } from "../lib/http";
+import { open, Params, send, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { AgentRow } from "../master/api";
 import { ask } from "../ui/actions";
 import { Checkbox, Input, Select } from "../ui/fields";
+import { ifUnchanged, staleness } from "../ui/stale";
 import { RemotePage } from "../ui/table";
-import { Backups, Volume, VolumeList } from "./answers";
+import { Backups, Transfer, Volume, VolumeList } from "./answers";
+import { parentOf } from "./api";
 
 type Inputs = (name: string) => string;
 
@@ -18,13 +20,21 @@ const MAX_DESTINATIONS = 500;
 
 const urlOf = (list: string, name: string) => `v2/quorate/${list}${encodeURI(name)}`;
 const copiesUrl = (name: string, params: Params) => withQuery(urlOf("named-volumes", name), params);
-const start = (name: string, request: object) => send("POST", urlOf("transfers", name), request);
+const start = (name: string, request: object, ifVersion?: string) =>
+  send("POST", withQuery(urlOf("transfers", name), { ifVersion }), request);
+
+/** The version of a volume is the ID of its current copy. */
+const replace = ({ name, copyId }: Volume, request: object, anyway: boolean) =>
+  ifUnchanged(copyId, anyway, (ifVersion) => start(name, request, ifVersion));
+
+export const AS_NEW = "Restore as a new volume instead";
 
 /** Marathon keeps the settings that are left out. */
 function repositoryOf(input: Inputs) {
   return {
     repository: input("repository").trim() || undefined,
     secret: input("secret").trim() || undefined,
+    secretEnv: input("secretEnv").match(/\S+/g) ?? undefined,
   };
 }
 
@@ -49,6 +59,14 @@ function RepositoryInputs({ known }: { known?: Backups }) {
         }
         code
         required={!known}
+      />
+      <Input
+        name="secretEnv"
+        label="Secrets with the store's keys"
+        placeholder="AWS_ACCESS_KEY_ID=backups/id"
+        hint={`VARIABLE=SECRET on each line.${known ? " Empty keeps the present ones." : ""}`}
+        lines={2}
+        code
       />
     </>
   );
@@ -85,6 +103,7 @@ export function askToSchedule(name: string, known?: Backups): void {
         <div class="pair">
           <Input
             name="hours"
+            field="everySeconds"
             label="Hours between backups"
             type="number"
             initial={seconds / HOUR_SECONDS}
@@ -141,7 +160,8 @@ function Destination({ from }: { from: string }) {
   );
 }
 
-export function askToMove({ name, host, agentId }: Volume): void {
+export function askToMove(volume: Volume): void {
+  const { name, host, agentId } = volume;
   ask({
     title: `Move ${name}`,
     body: (
@@ -155,7 +175,8 @@ export function askToMove({ name, host, agentId }: Volume): void {
     ),
     verb: "Move",
     done: "Started the move",
-    run: (input) => start(name, { kind: "move", to: input("to") || undefined }),
+    forcible: staleness,
+    run: (input, anyway) => replace(volume, { kind: "move", to: input("to") || undefined }, anyway),
   });
 }
 
@@ -168,7 +189,8 @@ function HostIsOff({ name }: { name: string }) {
 }
 
 /** `source` names the backup or the copy for Marathon, and `label` for the user. */
-export function askToRestore(name: string, label: string, source: object): void {
+export function askToRestore(volume: Volume, label: string, source: object): void {
+  const { name } = volume;
   ask({
     title: `Restore ${name}?`,
     body: (
@@ -179,9 +201,9 @@ export function askToRestore(name: string, label: string, source: object): void 
         </p>
         <Input
           name="as"
-          label="Restore as a new volume instead"
+          label={AS_NEW}
           placeholder={`${name}-restored`}
-          hint="With a name here, nothing is stopped or replaced."
+          hint={`With a name here, nothing is stopped or replaced. A name without a leading / is in ${parentOf(name) || "/"}.`}
           code
         />
         <HostIsOff name={name} />
@@ -190,46 +212,48 @@ export function askToRestore(name: string, label: string, source: object): void 
     verb: "Restore",
     danger: true,
     done: "Started the restore",
-    run: (input) => {
+    forcible: staleness,
+    run: (input, anyway) => {
       const other = input("as").trim();
-      const choice = other ? { as: other.replace(/^\/?/, "/") } : { hostIsOff: !!input("off") };
-      return start(name, { ...source, ...choice });
+      if (!other) return replace(volume, { ...source, hostIsOff: !!input("off") }, anyway);
+      return start(name, { ...source, as: other.replace(/^(?!\/)/, `${parentOf(name)}/`) });
     },
   });
 }
 
-export function askToCancel(name: string, kind: string): void {
+export function askToCancel({ volume: name, id }: Transfer, kind: string): void {
   ask({
     title: `End the ${kind} of ${name}?`,
     body: <p>If it has already replaced the volume, that is not undone.</p>,
     verb: `End the ${kind}`,
     danger: true,
     done: `Ending the ${kind}`,
-    run: () => send("DELETE", urlOf("transfers", name)),
+    run: () => send("DELETE", withQuery(urlOf("operations", name), { operation: id })),
   });
 }
 
 /** A second click is needed if Marathon would not keep all of the data. */
-export function askToDelete(name: string): void {
+export function askToDelete({ name, copyId }: Volume): void {
+  let told = "";
   ask({
     title: `Delete ${name}?`,
     body: <p>It can be undeleted until it expires. Its scheduled backups end.</p>,
     verb: "Delete",
     danger: true,
     done: `Deleted ${name}`,
-    forcible: ({ body }) => (body as { loss?: string } | undefined)?.loss,
-    run: async (_, confirmed) => {
-      const trial = await open(copiesUrl(name, { keep: true, dryRun: true }), { method: "DELETE" });
-      const { volumes } = (await trial.json()) as VolumeList;
-      const lost = volumes
-        .filter(({ restorable }) => !restorable)
-        .map(({ host }) => hostName(host));
-      if (lost.length > 0 && !confirmed) {
+    forcible: (error) => (error.message === told ? told : staleness(error)),
+    run: (_, anyway) =>
+      ifUnchanged(copyId, anyway, async (ifVersion) => {
+        const url = copiesUrl(name, { keep: true, ifVersion });
+        const trial = await open(withQuery(url, { dryRun: true }), { method: "DELETE" });
+        const { volumes } = (await trial.json()) as VolumeList;
+        const lost = volumes
+          .filter(({ restorable }) => !restorable)
+          .map(({ host }) => hostName(host));
         const loss = `The data on ${lost.join(", ")} is destroyed at once, and cannot be undeleted.`;
-        throw new HttpError(loss, 409, { loss });
-      }
-      await send("DELETE", copiesUrl(name, { keep: true }));
-    },
+        if (lost.length > 0 && loss !== told) throw new Error((told = loss));
+        await send("DELETE", url);
+      }),
   });
 }
 
@@ -243,9 +267,14 @@ export function askToUndelete(name: string): void {
   });
 }
 
-export function askToDestroy({ name, host, copyId, state, usedBytes, laterWrites }: Volume): void {
+/** Several copies may be on one host. */
+export const nameOfCopy = ({ host, replacedAt }: Volume) =>
+  `the copy on ${hostName(host)}${replacedAt ? ` that was replaced on ${format.date(replacedAt)}` : ""}`;
+
+export function askToDestroy(copy: Volume): void {
+  const { name, copyId, state, usedBytes, laterWrites } = copy;
   ask({
-    title: `Destroy the copy on ${hostName(host)}?`,
+    title: `Destroy ${nameOfCopy(copy)}?`,
     body: (
       <p>
         {state === "deleted" && <strong>It may hold the last data of {name}. </strong>}

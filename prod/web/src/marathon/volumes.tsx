@@ -1,5 +1,6 @@
 import { send } from "../lib/http";
 import { useLive } from "../lib/live";
+import { right } from "../lib/rights";
 import { ask, Button } from "../ui/actions";
 import { HostName } from "../ui/columns";
 import { Status } from "../ui/parts";
@@ -48,7 +49,11 @@ const COLUMNS: Column<Reservation>[] = [
     unsortable: true,
     cell: (row) =>
       row.goal !== "release" && (
-        <Button kind="small danger" onClick={() => askToWipe(row)}>
+        <Button
+          kind="small danger"
+          needs={right("administer", row.appId)}
+          onClick={() => askToWipe(row)}
+        >
           Wipe
         </Button>
       ),
@@ -57,7 +62,7 @@ const COLUMNS: Column<Reservation>[] = [
 
 /** The persistent volumes of an app, if it has any. */
 export function Volumes({ id }: { id: string }) {
-  const { data } = useLive<ReservationList>("v2/quorate/reservations", {
+  const { data, error } = useLive<ReservationList>("v2/quorate/reservations", {
     gap: 1000,
     every: 10_000,
   });
@@ -71,7 +76,7 @@ export function Volumes({ id }: { id: string }) {
       columns={COLUMNS}
       sort="host"
       maxRows={6}
-      loaded={{ data: own }}
+      loaded={{ data: own, error }}
       empty={null}
     />
   );

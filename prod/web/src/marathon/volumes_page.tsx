@@ -1,6 +1,7 @@
 import * as format from "../lib/format";
 import { hostName } from "../lib/hosts";
 import { useLive } from "../lib/live";
+import { inPageTerms } from "../lib/refusal";
 import { host, text, time } from "../ui/columns";
 import { Empty, Notice, Page, Status, Time, Tone } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
@@ -49,6 +50,18 @@ export function progressOf(row: Transfer): string {
   return `${row.step}: ${format.bytes(row.bytesDone)} of ${format.bytes(row.bytesTotal)}`;
 }
 
+/** The failure of a backup that a user has started is only in the record of its transfer. */
+function withLatestOutcomes({ backups, transfers }: TransferList): Backups[] {
+  return backups.map((row) => {
+    const latest = transfers
+      .filter(({ kind, finishedAt }) => kind === "backup" && finishedAt)
+      .filter(({ volume, instanceId }) => volume === row.volume && instanceId === row.instanceId)
+      .at(-1);
+    const isLatest = (latest?.finishedAt ?? "") >= (row.lastSuccess ?? "");
+    return latest?.state === "failed" && isLatest ? { ...row, lastError: latest.error } : row;
+  });
+}
+
 function healthOf(row: Backups): string {
   if (row.overdue) return "overdue";
   if (row.lastError) return "failed";
@@ -81,23 +94,32 @@ const VOLUMES: Column<Volume>[] = [
   time("Expires", (row) => row.expiresAt),
 ];
 
+const KEPT = [
+  ...VOLUMES.filter(({ title }) => title !== "Kind"),
+  time("Replaced", (row: Volume) => row.replacedAt),
+];
+
 const TRANSFERS: Column<Transfer>[] = [
   text("Volume", (row) => row.volume),
   text("Action", (row) => format.sentence(row.kind)),
   { ...host("From", (row: Transfer) => row.from), minor: true },
   { ...host("To", (row: Transfer) => row.to), minor: true },
-  text("Progress", (row) => (row.finishedAt ? row.error : progressOf(row)), true),
+  text("Progress", (row) => (row.finishedAt ? inPageTerms(row.error) : progressOf(row)), true),
   state((row) => row.state),
   time("Started", (row) => row.startedAt),
 ];
 
 const BACKUPS: Column<Backups>[] = [
   text("Volume", (row) => row.volume),
-  text("Result", (row) => row.lastError || format.plural(row.ids.length, "backup"), true),
+  text(
+    "Result",
+    (row) => inPageTerms(row.lastError) || format.plural(row.ids.length, "backup"),
+    true,
+  ),
   text("Schedule", scheduleOf, true),
   text("Repository", (row) => row.repository, true),
   state(healthOf),
-  time("Latest", (row) => row.lastSuccess),
+  time("Latest success", (row) => row.lastSuccess),
 ];
 
 export const LIVE = { gap: 1000, every: 2000 };
@@ -136,8 +158,11 @@ interface ClusterSchedule {
 }
 
 function ClusterBackup() {
-  const { data } = useLive<ClusterSchedule>("ui/backup-schedule", { every: 10_000, gap: 5000 });
-  if (!data?.possible) return null;
+  const { data, error } = useLive<ClusterSchedule>("ui/backup-schedule", {
+    every: 10_000,
+    gap: 5000,
+  });
+  if (!data?.possible || error) return null;
   if (!data.scheduled) {
     return (
       <Notice tone="warn" title="The cluster itself has no scheduled backup">
@@ -194,10 +219,10 @@ export function VolumesPage() {
           title="Kept copies"
           titled
           prefix="kept."
-          columns={VOLUMES}
+          columns={KEPT}
           sort="volume"
           maxRows={6}
-          loaded={{ data: kept }}
+          loaded={{ data: kept, error }}
           empty={null}
         />
       )}
@@ -222,7 +247,7 @@ export function VolumesPage() {
         columns={BACKUPS}
         sort="volume"
         maxRows={6}
-        loaded={{ data: work.data?.backups, error: work.error }}
+        loaded={{ data: work.data && withLatestOutcomes(work.data), error: work.error }}
         empty={
           <Empty title="No volume has a backup">
             Open a volume to back it up, once or on a schedule.

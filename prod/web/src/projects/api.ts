@@ -3,7 +3,7 @@
 import { Params, withQuery } from "../lib/http";
 import { Loaded, useLive } from "../lib/live";
 import { ProjectSummary, ProjectSummaryList, ServiceSummary } from "../marathon/answers";
-import { urls } from "../marathon/api";
+import { isFollower, urls } from "../marathon/api";
 import { Tone, toneOf } from "../ui/parts";
 
 export interface Route {
@@ -15,7 +15,7 @@ export interface Route {
 
 /** The app that deploys a project from its source is not one of its services. */
 function withoutFollower(project: ProjectSummary): ProjectSummary {
-  const follower = project.services.find(({ id }) => id === `${project.id}/source.follower`);
+  const follower = project.services.find(({ id }) => isFollower(id));
   if (!follower) return project;
   return {
     ...project,
@@ -57,10 +57,11 @@ export function stateOf({ status, available, instances, deploymentId, verdict }:
 }
 
 /** A project of which nothing serves is more than degraded. */
-export function stateOfProject({ status, available }: ProjectSummary): {
+export function stateOfProject({ status, available, startable }: ProjectSummary): {
   state: string;
   tone?: Tone;
 } {
+  if (status === "Running" && startable) return { state: "Partly stopped", tone: "warn" };
   return status === "Degraded" && available === 0
     ? { state: "Down", tone: "bad" }
     : { state: status };

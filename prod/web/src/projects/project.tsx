@@ -1,7 +1,8 @@
 import { jobLink } from "../chronos/api";
 import { ProblemList, useProblemsOf } from "../cluster/problems";
 import * as format from "../lib/format";
-import { useMayChange } from "../lib/rights";
+import { inPageTerms } from "../lib/refusal";
+import { right } from "../lib/rights";
 import { href, useParam } from "../lib/route";
 import { ProjectSummary, ServiceSummary, Source } from "../marathon/answers";
 import { forcible, links, urls } from "../marathon/api";
@@ -17,9 +18,10 @@ import { AppUsage } from "../marathon/usage";
 import { ask, Button } from "../ui/actions";
 import { actions, text } from "../ui/columns";
 import { Events } from "../ui/events";
-import { Empty, Notice, Page, Status, Tabs, When } from "../ui/parts";
+import { Empty, Notice, Page, Seen, Status, Tabs, When } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
 import { baseName, imageName, stateOf, stateOfProject, subjectsOf, useProjects } from "./api";
+import { EditProjectPage } from "./edit";
 import { ProjectMap } from "./map";
 import { SourceCard, useSource } from "./source";
 import { ProjectFiles, ProjectVersions } from "./versions";
@@ -27,23 +29,28 @@ import { ProjectFiles, ProjectVersions } from "./versions";
 const CHANGES = {
   Start: {
     doing: "Starting",
-    effect: "Each service gets the instances that it had when the project was stopped.",
+    done: "started",
+    effect: "Each stopped service gets the instances that it had when the project was stopped.",
   },
   Restart: {
     doing: "Restarting",
+    done: "restarted",
     effect: "The instances of each service restart one after another.",
   },
   Stop: {
     doing: "Stopping",
+    done: "stopped",
     effect: "All services stop, and their routes no longer answer. Volumes and versions stay.",
   },
 };
 
-function Actions({ project: { id, kind, status } }: { project: ProjectSummary }) {
-  if (!useMayChange("app", id)) return null;
+function Actions({ project, source }: { project: ProjectSummary; source?: Source }) {
+  const { id, kind, status, startable, stamp: version } = project;
+  const needs = right("deploy", id);
   const destroy = kind === "project" ? askToDestroyProject : askToDestroyGroup;
   const button = (verb: keyof typeof CHANGES) => {
-    const change = { id, method: "POST", url: `${urls.project(id)}::${verb.toLowerCase()}` };
+    const url = `${urls.project(id)}::${verb.toLowerCase()}`;
+    const change = { id, version, method: "POST", url, outcome: `${id} is ${CHANGES[verb].done}` };
     const confirm = () =>
       ask({
         title: `${verb} ${id}?`,
@@ -53,19 +60,28 @@ function Actions({ project: { id, kind, status } }: { project: ProjectSummary })
         danger: verb === "Stop",
         done: `${CHANGES[verb].doing} ${id}`,
         forcible,
-        run: (_, force) => deploy(change, force),
+        run: (_, anyway) => deploy(change, anyway),
       });
     return (
-      <Button key={verb} kind={verb === "Start" ? "primary" : ""} onClick={confirm}>
+      <Button key={verb} kind={verb === "Start" ? "primary" : ""} needs={needs} onClick={confirm}>
         {verb}
       </Button>
     );
   };
   return (
     <>
-      {kind === "project" &&
-        (status === "Stopped" ? button("Start") : [button("Restart"), button("Stop")])}
-      <Button kind="danger" onClick={() => destroy(id, href(["projects"]))}>
+      {kind === "project" && (status === "Stopped" || startable) && button("Start")}
+      {source?.file && (
+        <Button needs={needs} href={links.editProject(id)}>
+          Edit
+        </Button>
+      )}
+      {kind === "project" && status !== "Stopped" && [button("Restart"), button("Stop")]}
+      <Button
+        kind="danger"
+        needs={needs}
+        onClick={() => destroy({ id, version }, href(["projects"]))}
+      >
         Destroy
       </Button>
     </>
@@ -73,10 +89,10 @@ function Actions({ project: { id, kind, status } }: { project: ProjectSummary })
 }
 
 const noteOf = ({ reason, warnings = [] }: ServiceSummary) =>
-  [reason, ...warnings].join(" ").trim();
+  inPageTerms([reason, ...warnings].join(" ").trim());
 
 function Services({ project: { id, services, serviceCount } }: { project: ProjectSummary }) {
-  const mayChange = useMayChange("app", id);
+  const needs = right("deploy", id);
   const columns: Column<ServiceSummary>[] = [
     {
       key: "name",
@@ -106,23 +122,22 @@ function Services({ project: { id, services, serviceCount } }: { project: Projec
     },
     ...(services.some(noteOf) ? [{ ...text("Notes", noteOf, true), prose: true }] : []),
     {
-      ...actions(13, ({ id: app, kind = "app", instances, job }: ServiceSummary) => (
+      ...actions(13, (row: ServiceSummary) => (
         <>
-          <a class="button small" href={links.app(app, "logs")}>
+          <Button kind="small" href={links.app(row.id, "logs")}>
             Logs
-          </a>
-          {job && (
-            <a class="button small" href={jobLink(job)}>
+          </Button>
+          {row.job ? (
+            <Button kind="small" href={jobLink(row.job)}>
               Runs
-            </a>
-          )}
-          {mayChange && !job && (
-            <Button kind="small" onClick={() => askToScale(kind, app, instances)}>
+            </Button>
+          ) : (
+            <Button kind="small" needs={needs} onClick={() => askToScale(row)}>
               Scale
             </Button>
           )}
-          {mayChange && !job && kind === "app" && (
-            <Button kind="small" onClick={() => askToRestart(app)}>
+          {!row.job && row.kind === "app" && (
+            <Button kind="small" needs={needs} onClick={() => askToRestart(row)}>
               Restart
             </Button>
           )}
@@ -196,12 +211,19 @@ export function ProjectPage({ id }: { id: string }) {
   const loaded = useProjects(id);
   const project = loaded.data?.rows.find((row) => row.id === id && row.serviceCount > 0);
   const source = useSource(id).data;
+  if (useParam("edit")[0]) return <EditProjectPage key={id} id={id} />;
   return (
     <Page
       title={id.slice(1)}
       crumbs={[{ label: "Projects", href: href(["projects"]) }]}
-      status={project && <Status {...stateOfProject(project)} />}
-      actions={project && <Actions project={project} />}
+      status={
+        project && (
+          <Seen doubt={loaded.error}>
+            <Status {...stateOfProject(project)} />
+          </Seen>
+        )
+      }
+      actions={project && <Actions project={project} source={source} />}
     >
       <When loaded={loaded}>
         {() =>

@@ -1,16 +1,18 @@
 /** The start page. Marathon pages the list, so its cost does not grow with the cluster. */
 
+import { useContext } from "preact/hooks";
 import { ClusterHealth, useProblemsOf } from "../cluster/problems";
 import * as format from "../lib/format";
 import { byHand } from "../lib/hosts";
 import { useLive } from "../lib/live";
+import { APPS, right, useMay } from "../lib/rights";
 import { href, useParam } from "../lib/route";
 import { useStore } from "../lib/store";
 import { ProjectSummary, SourceList } from "../marathon/answers";
 import { links, urls } from "../marathon/api";
 import { Button } from "../ui/actions";
 import { Icon } from "../ui/icons";
-import { Card, Empty, Page, Search, Status, Time, When } from "../ui/parts";
+import { Blank, Card, Empty, Page, Search, Sight, Status, Time, When } from "../ui/parts";
 import {
   baseName,
   imageName,
@@ -82,7 +84,11 @@ function Tile({ project }: { project: ProjectSummary }) {
   );
 }
 
+const CREATES = right("deploy", APPS);
+
 function Welcome() {
+  const { doubt, partial } = useContext(Sight);
+  if (!useMay(CREATES) || doubt || partial) return <Empty title="No projects yet" />;
   return (
     <Card>
       <div class="empty welcome">
@@ -113,14 +119,14 @@ export function ProjectsPage() {
     <>
       <Search label="Filter projects" value={search} onChange={filter} />
       {isByHand && (
-        <a class="button" href={href(["new"])}>
+        <Button needs={CREATES} href={href(["new"])}>
           New App
-        </a>
+        </Button>
       )}
       {sources.data && (
-        <a class="button primary" href={href(["new-project"])}>
+        <Button kind="primary" needs={CREATES} href={href(["new-project"])}>
           <Icon name="plus" /> New project
-        </a>
+        </Button>
       )}
     </>
   );
@@ -131,9 +137,9 @@ export function ProjectsPage() {
         {({ total, rows }) =>
           total === 0 ? (
             search ? (
-              <Empty title="Nothing matches">
+              <Blank title="Nothing matches">
                 The filter searches the names of projects and services.
-              </Empty>
+              </Blank>
             ) : (
               <Welcome />
             )

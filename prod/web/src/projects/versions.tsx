@@ -1,14 +1,14 @@
 import * as format from "../lib/format";
 import { withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
-import { useMayChange } from "../lib/rights";
+import { right, useMay } from "../lib/rights";
 import { useParam } from "../lib/route";
 import { Project, ProjectList, ProjectVersion } from "../marathon/answers";
 import { Definition, forcible, urls, withoutVersion } from "../marathon/api";
 import { reviewAndDeploy } from "../marathon/changes";
 import { Diff, TextDiff } from "../marathon/versions";
 import { ask, Button } from "../ui/actions";
-import { Card, Empty, Facts, Notice, Pending, Status, Tabs, Time } from "../ui/parts";
+import { Blank, Card, Empty, Facts, Notice, Pending, Status, Tabs, Time } from "../ui/parts";
 import { baseName } from "./api";
 import { describeChange } from "./changes";
 
@@ -41,11 +41,12 @@ function changedFiles(from: ProjectVersion | undefined, to: ProjectVersion) {
 const EDITED = "A service was edited or rolled back alone, so it differs from the file.";
 
 function askToRollBack(
-  id: string,
+  { id, stamp: version }: Project,
   current: ProjectVersion | undefined,
   wanted: ProjectVersion,
 ): void {
   const url = withQuery(urls.rollback(id), { version: wanted.version });
+  const outcome = `${id} is rolled back to version ${wanted.version}`;
   ask({
     title: `Roll ${id} back to version ${wanted.version}?`,
     body: (
@@ -63,13 +64,15 @@ function askToRollBack(
     verb: "Roll back",
     done: `Rolling ${id} back`,
     forcible,
-    run: (_, anyway) => reviewAndDeploy({ id, method: "POST", url }, anyway),
+    run: (_, anyway) => reviewAndDeploy({ id, method: "POST", url, version, outcome }, anyway),
   });
 }
 
 function Changes({ history, chosen }: { history: Project; chosen: ProjectVersion }) {
   const [mode, setMode] = useParam("diff", "change");
-  const mayChange = useMayChange("app", history.id);
+  const needs = right("deploy", history.id);
+  // The definitions have the values of the variables, which a source shows only to these users.
+  const showsValues = useMay(needs);
   const find = (number?: number) => history.versions.find(({ version }) => version === number);
   const current = find(history.version);
   const isRollback = mode === "rollback" && chosen !== current;
@@ -88,9 +91,9 @@ function Changes({ history, chosen }: { history: Project; chosen: ProjectVersion
         value={isRollback ? mode : "change"}
         onChange={setMode}
       />
-      {mayChange && chosen !== current && (
+      {chosen !== current && (
         <div class="actions">
-          <Button onClick={() => askToRollBack(history.id, current, chosen)}>
+          <Button needs={needs} onClick={() => askToRollBack(history, current, chosen)}>
             Roll back to this version
           </Button>
         </div>
@@ -108,7 +111,7 @@ function Changes({ history, chosen }: { history: Project; chosen: ProjectVersion
           ["Note", chosen.differsFromFiles && EDITED],
         ]}
       />
-      {changes.length + files.length === 0 && <Empty title="No differences" />}
+      {changes.length + files.length === 0 && <Blank title="No differences" />}
       {files.map(({ path, before, after }) => (
         <details key={path} class="change" open>
           <summary>
@@ -122,15 +125,19 @@ function Changes({ history, chosen }: { history: Project; chosen: ProjectVersion
           <summary>
             <strong>{baseName(id)}</strong> <span class="muted">{effect}</span>
           </summary>
-          <Diff before={before} after={after} />
+          {showsValues ? (
+            <Diff before={before} after={after} />
+          ) : (
+            <Blank title="The values need the right to deploy" />
+          )}
         </details>
       ))}
     </Card>
   );
 }
 
-function useVersions(id: string, embed: string) {
-  const { data, error } = useLive<ProjectList>(`${urls.project(id)}?${embed}`, {
+export function useVersions(id: string | undefined, embed: string) {
+  const { data, error } = useLive<ProjectList>(id && `${urls.project(id)}?${embed}`, {
     gap: 2000,
   });
   return { data, error, history: data?.projects.find((project) => project.id === id) };

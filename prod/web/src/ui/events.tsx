@@ -5,9 +5,10 @@ import { hostName } from "../lib/hosts";
 import { withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { href, useParam } from "../lib/route";
+import { isFollower } from "../marathon/api";
 import "../style/events.css";
 import { MergedOutput } from "./merged_output";
-import { Card, Empty, Page, Pending, Search, Status, Tabs, Tone } from "./parts";
+import { Blank, Card, Empty, Page, Pending, Search, Seen, Status, Tabs, Tone } from "./parts";
 
 /** An event and its repeats. */
 export interface PastEvent {
@@ -56,7 +57,9 @@ export function useHistory(name = "", tasks?: true, enabled = true) {
   const lists = sources.flatMap(({ data }) => data ?? []);
   const errors = sources.flatMap(({ error }) => error ?? []);
   if (lists.length === 0) return { error: errors[0] };
-  const events = lists.flatMap((list) => list.events);
+  const events = lists
+    .flatMap((list) => list.events)
+    .filter((event) => event.name === name || !isFollower(event.name));
   if (lists.length > 1) events.sort((a, b) => Date.parse(a.last) - Date.parse(b.last));
   return {
     data: { events, omitted: lists.reduce((sum, list) => sum + list.omitted, 0) },
@@ -73,7 +76,7 @@ function Item({ event, named }: { event: PastEvent; named: boolean }) {
   return (
     <li>
       <time dateTime={event.last}>{format.date(event.last)}</time>
-      <Status state={kindText(event)} tone={toneOf(event)} />
+      <Status state={kindText(event)} tone={toneOf(event)} past />
       <div>
         {named && <a href={href(["events"], { name: event.name })}>{subjectText(event.name)}</a>}{" "}
         {event.message} <div class="muted">{notes.filter(Boolean).join(" · ")}</div>
@@ -105,8 +108,8 @@ export function Events({ name, title }: { name?: string; title?: string }) {
   const problems = found.filter(isProblem);
   const shown = (show === "problems" ? problems : found).reverse();
   const tabs = [
-    { value: "all", label: "All", count: found.length },
-    { value: "problems", label: "Problems", count: problems.length },
+    { value: "all", label: "All", count: data && found.length },
+    { value: "problems", label: "Problems", count: data && problems.length },
   ];
   const tools = (
     <>
@@ -119,8 +122,12 @@ export function Events({ name, title }: { name?: string; title?: string }) {
       {data && error && <p class="padded error">Some events may be missing. {error.message}</p>}
       {!data ? (
         <Pending error={error} />
+      ) : data.events.length === 0 ? (
+        <Seen doubt={error}>
+          <Empty title="No events">Deployments, exits and lost hosts are listed here.</Empty>
+        </Seen>
       ) : shown.length === 0 ? (
-        <Empty title="No such events">Deployments, exits and lost hosts are listed here.</Empty>
+        <Blank title="No such events">Change the filter to see other events.</Blank>
       ) : (
         <ol class="events" aria-label="Events, latest first">
           {shown.map((event) => (
