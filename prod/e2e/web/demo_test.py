@@ -1,19 +1,14 @@
 """What the web UI offers works on the cluster of `./dev up --demo`."""
 
-import os
-import pathlib
-import re
 import shutil
 import subprocess
-import sys
-import tempfile
 import unittest
 
 from prod.e2e.harness import rights
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true
 from prod.e2e.images.single_agent import isolate
-from prod.e2e.web import fixture
-from prod.local import cluster, demo, http_client
+from prod.e2e.web import demo_fixture
+from prod.local import cluster, http_client
 
 GIT_PORT = 9418
 PASTED = """
@@ -40,29 +35,7 @@ def setUpModule():
 
 @rights.needs("containers")
 @rights.needs("cluster-network")
-class DemoTest(fixture.WalkTest):
-
-    def setUp(self):
-        # Like a home directory, it is closed to other users.
-        self.home = pathlib.Path(
-            self.enterContext(tempfile.TemporaryDirectory(dir="/tmp")))
-
-    def dev(self, *arguments):
-        printed = subprocess.check_output(
-            [sys.executable, "-B", "-m", "prod.local.cluster",
-             "--folder=.local", f"--binaries={RUNFILES}/prod", *arguments],
-            cwd=self.home, text=True,
-            env={"PATH": os.environ["PATH"], "PYTHONPATH": str(RUNFILES)})
-        print(printed, flush=True)
-        return printed
-
-    def open_demo(self, *flags):
-        self.addCleanup(self.dev, "down", "--wipe")
-        printed = self.dev("up", "--demo", "--dns-forwarders=none", *flags)
-        login = self.home / ".local/security/admin/login"
-        self.walk("openDemo", url=re.search(r"Web UI +(\S+)", printed)[1],
-                  password=login.exists()
-                  and login.read_text().strip().partition(":")[2])
+class DemoTest(demo_fixture.OnDemo):
 
     def serve_repository(self):
         """Returns its URL."""
@@ -96,7 +69,7 @@ class DemoTest(fixture.WalkTest):
         self.walk("storeSecret", secret="pasted/key", value="correct horse")
         self.deploy("pasted", {
             "Compose file": PASTED,
-            "Variables": f"IMAGE={HOST}:{demo.DEFAULT_PORT + 1}/busybox",
+            "Variables": "IMAGE=" + demo_fixture.IMAGE,
         }, "got correct horse")
         self.deploy("blog", {"Repository": self.serve_repository()},
                     "built from Git")

@@ -6,7 +6,10 @@ import { writeFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { clusterWalks } from "./cluster_walks.js";
 import { demoWalks } from "./demo_walks.js";
+import { featureWalks } from "./feature_walks.js";
 import { formWalks } from "./form_walks.js";
+import { staleWalks } from "./stale_walks.js";
+import { masterWalks } from "./master_walks.js";
 import {
   addRow,
   browser,
@@ -31,6 +34,7 @@ import {
   storedApp,
   unfold,
 } from "./steps.js";
+import { truthWalks } from "./truth_walks.js";
 
 async function newApp(marathon, id, command) {
   await page.goto(marathon);
@@ -60,7 +64,11 @@ async function seeInvalid(label, message) {
 const walks = {
   ...clusterWalks,
   ...demoWalks,
+  ...featureWalks,
   ...formWalks,
+  ...staleWalks,
+  ...masterWalks,
+  ...truthWalks,
 
   async tutorial({ marathon }) {
     await newApp(marathon, "hello", "echo hello; sleep 10");
@@ -497,7 +505,7 @@ const walks = {
     await go("Secrets");
     await see("This page needs a login");
     await go("Events");
-    await see("No such events");
+    await see("No events");
     await page.goto("about:blank");
   },
 
@@ -613,6 +621,7 @@ const walks = {
     assert.ok((await page.request.post(`${chronos}v1/scheduler/iso8601`, { data })).ok());
     await fill("JSON", JSON.stringify({ ...job, description: "edited" }));
     await press("Save");
+    await press("Save anyway");
     await seeStatus("Disabled");
     await follow("Edit");
     await page.getByLabel(/^Disabled/).uncheck();
@@ -673,9 +682,9 @@ const walks = {
     await see("already has a quota", dialog);
     await press("Cancel", dialog);
     await go("Maintenance");
-    const window = { Machines: "spare 192.0.2.1", Start: "2100-01-01T00:00" };
+    const window = { Machines: "127.0.0.1", Start: "2100-01-01T00:00" };
     await confirm("Schedule maintenance", window, "Schedule");
-    await press("Unschedule", row("spare"));
+    await press("Unschedule", row("127.0.0.1"));
     await see("No maintenance is scheduled");
 
     await go("Agents");
