@@ -229,8 +229,8 @@ void WriteSource(const Call& call, const std::string& id,
   out.set_stamp(StampOfSource(call, id));
   out.set_user(record.requester());
   if (!call.caller.May(rights::Right::kDeploy, id)) {
-    // A plan may quote the values of variables that are not deployed.
-    if (record.hold()) out.clear_log();
+    // These logs may quote the values of variables that are not deployed.
+    if (record.hold() || !record.has_repository()) out.clear_log();
     return;
   }
   out.set_variables(record.variables());
