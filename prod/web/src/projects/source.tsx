@@ -141,7 +141,7 @@ function SourceActions({ source, isInForm }: { source: Source; isInForm?: boolea
           Deploy the waiting commit
         </Button>
       )}
-      {hasFailed && log?.includes("--replace-volumes") && (
+      {hasFailed && log.includes("--replace-volumes") && (
         <Button needs={needs} onClick={() => askToReplaceVolumes(source)}>
           {REPLACE_VOLUMES}
         </Button>
