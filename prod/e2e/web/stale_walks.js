@@ -123,7 +123,7 @@ export const staleWalks = {
     await postJob(chronos, { name: "shown", command: "new" });
     await see('"command": "new"', meanwhile.locator("ins"));
     await press("Save");
-    await see("has been changed meanwhile");
+    await see("has been changed meanwhile: command");
     await shoot("stale job form");
     assert.equal((await read(chronos, "shown")).cron, "0 3 29 2 *");
     await press("Save anyway");
@@ -138,7 +138,7 @@ export const staleWalks = {
     await see("a job with this name exists");
     await fill("Name", "often");
     await press("Interval");
-    await fill("ISO 8601 interval", "R/2100-01-01T00:00:00Z/PT1S");
+    await fill("ISO 8601 interval", "R/2100-01-01T00:00:00Z/PT0.5S");
     await press("Create");
     await see("The job often is stored with a problem", page.locator(".toasts .warn"));
     await shoot("job with a warning");

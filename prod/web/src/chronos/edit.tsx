@@ -68,6 +68,14 @@ export function EditPage({ name }: { name: string }) {
   const { data: current, error } = useLive<Job>(stampedJobUrl(name), { gap: 1000 });
   const [opened, setOpened] = useState(current);
   if (!opened && current) setOpened(current);
+  // The differences are above the form, which may hide them from its button.
+  const forcible = (refusal: HttpError) => {
+    const [before, after] = [definitionOf(opened ?? {}), definitionOf(current ?? opened ?? {})];
+    const keys = Object.keys({ ...before, ...after }).filter(
+      (key) => JSON.stringify(before[key]) !== JSON.stringify(after[key]),
+    );
+    return staleness(refusal)?.replace(/\.$/, keys.length ? `: ${keys.join(", ")}.` : ".");
+  };
   const changes = opened && current && current.stamp !== opened.stamp && (
     <Meanwhile
       title="The job has changed since you opened this page"
@@ -90,7 +98,7 @@ export function EditPage({ name }: { name: string }) {
             form={(draft) => <JobForm draft={draft} />}
             verb="Save"
             cancel={jobLink(name)}
-            forcible={staleness}
+            forcible={forcible}
             save={(edited, anyway) => update(opened, edited, anyway)}
           />
         ) : (
