@@ -56,12 +56,8 @@ std::string WithHost(Model& m, const char* text) {
 }
 
 bool TakeAction(Model& m, const char* action) {
-  const bool is_lost =
-      m.stack.faults.IsLost(*m.stack.product.cluster.agents().front());
   if (absl::ascii_islower(*action))
-    return m.Succeeds(
-        WithHost(m, action),
-        If(is_lost || m.stack.product.webhook.refuses, kNeedsLost), "password");
+    return m.Succeeds(WithHost(m, action), "password");
   const std::vector<std::string> parts =
       absl::StrSplit(action, absl::MaxSplits(' ', 2));
   const io::Instant began = m.now();
@@ -117,10 +113,8 @@ bool Look(Model& m) {
     if (m.checks.is_calm()) CheckProblems(m);
     return true;
   }
-  const Exit exit = m.Run(
-      absl::StrReplaceAll(
-          line, {{"$APP", project.IdOf(name)}, {"$PROJECT", project.name}}),
-      FactsOf(m, project) | If(!exists, kMissing) | FactsOfJobs(m));
+  const Exit exit = m.Run(absl::StrReplaceAll(
+      line, {{"$APP", project.IdOf(name)}, {"$PROJECT", project.name}}));
   if (exit.status.ok() && exists && (line == "apps" || line.ends_with("$APP")))
     m.checks.Always("a view has its service",
                     absl::StrContains(exit.output, name), exit.output);

@@ -38,7 +38,7 @@ std::string SubjectOfAdvice(const std::string& line) {
 // The following functions return whether the command has worked.
 
 bool RunAsAdvised(Model& m, const std::string& line) {
-  return m.Succeeds(line, ~Facts{0});
+  return m.Try(line).status.ok();
 }
 
 // A name without a slash needs Chronos too.
@@ -46,7 +46,7 @@ bool ReadAsAdvised(Model& m, const std::string& line) {
   // This command also fails when it has something to report.
   if (line.starts_with("status"))
     return !m.stack.mesos.Run(line).output.empty();
-  return RunAsAdvised(m, line) || FactsOfJobs(m) != 0;
+  return RunAsAdvised(m, line) || LacksChronos(m);
 }
 
 bool PlanAsAdvised(Model& m, const std::string& line) {
@@ -72,13 +72,9 @@ bool RestoreAsAdvised(Model& m, const std::string& line) {
       PermitRestoreOfLost(m, volume);
   }
   // The user's own transfer may be in the way, and the command then names it.
-  const bool has_transfer = std::ranges::any_of(
-      m.projects,
-      [&](const Project& each) { return (FactsOf(m, each) & kTransfer) != 0; });
-  const Exit exit =
-      m.Run(absl::StrReplaceAll(
-                line, {{"NAME", absl::StrCat("/saved", m.Draw(0, 999999))}}),
-            ~Facts{0});
+  const bool has_transfer = m.evidence.Now({Condition::kTransfer});
+  const Exit exit = m.Try(absl::StrReplaceAll(
+      line, {{"NAME", absl::StrCat("/saved", m.Draw(0, 999999))}}));
   return exit.status.ok() ||
          (has_transfer && exit.codes.contains(client::kTransferRunsCode));
 }
@@ -105,7 +101,7 @@ bool ChangeServiceAsAdvised(Model& m, const std::string& line) {
 }
 
 bool RebalanceAsAdvised(Model& m, const std::string& line) {
-  RunRebalance(m, line, kMissing);
+  RunRebalance(m, line);
   return !m.was_refused;
 }
 
@@ -158,8 +154,7 @@ const WayToFollow* FindWayToFollow(const std::string& line) {
 }  // namespace
 
 void RestartService(Model& m, Project& project, const std::string& line) {
-  Apply(m, project,
-        {line, [](State&) {}, AllServices(), kMissing, /*restarts=*/true});
+  Apply(m, project, {line, [](State&) {}, AllServices(), /*restarts=*/true});
 }
 
 void FollowAdvice(Model& m) {

@@ -100,7 +100,7 @@ void Ambush::Strike(const Plan& plan) {
   if (!plan.breaks_transfers || !m_.has_transfers || m_.data.fate) return;
   m_.Note("the tasks of transfers fail");
   m_.data.fate = [] { return TaskFate::kFails; };
-  m_.Obstruct(kNoRepository, [this] { m_.data.fate = nullptr; });
+  m_.Obstruct(Condition::kNoRepository, [this] { m_.data.fate = nullptr; });
 }
 
 void Ambush::Silence(Node& node, io::Duration time) {
@@ -110,12 +110,12 @@ void Ambush::Silence(Node& node, io::Duration time) {
 }
 
 void Ambush::AwaitLaunches() {
-  if (m_.Obstructions() != 0) return;
+  if (m_.IsObstructed()) return;
   m_.stack.world.After(
       kTimeToResumeLaunch, "the launches are due",
       [this, before = StagingTasks(m_), began = m_.now()] {
         if (!m_.checks.IsSoundSince(began) ||
-            (m_.Obstructions() & (kNoRegistry | kNoSecret)) != 0)
+            m_.IsObstructed({Condition::kNoRegistry, Condition::kNoSecret}))
           return;
         for (const std::string& task : StagingTasks(m_))
           m_.checks.Always("a launch goes on after a failover",

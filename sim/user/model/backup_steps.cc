@@ -17,58 +17,25 @@ const Backup& LatestOf(const Volume& volume) {
   return good == volume.backups.rend() ? volume.backups.back() : *good;
 }
 
-namespace {
-
-// A project's backup also covers the volumes from `restore --as`.
-Facts FactsOfVolume(Model& m, const Volume& volume, bool with_trials) {
-  // A replica that is being replaced has no volume for a time.
-  Facts facts = FactsOf(m, m.ProjectOf(volume.app)) |
-                If(volume.requested.contains(0) || volume.may_be_missing,
-                   kMissing | kTransfer);
-  // Such a volume belongs to no project once its app is deleted.
-  for (const State& each : m.ProjectOf(volume.app).possible)
-    facts |= If(volume.is_persistent && !each.contains(NameOf(volume.app)),
-                kMissing);
-  facts |=
-      If(volume.replica > 0 && HasJustRestarted(m, volume.app), kNotRunning);
-  if (!m.stack.faults.lasting() || !m.checks.is_calm()) return facts;
-  const json::Value all = m.Ask("/v2/quorate/volumes?deleted=true");
-  for (const json::Value& copy : all["volumes"].items()) {
-    const std::string name(copy["appId"].AsString(copy["name"].AsString()));
-    if (name == volume.name ||
-        (with_trials && name.starts_with(volume.name + "-trial")))
-      facts |=
-          If(copy["host"].AsString() == m.stack.faults.lasting()->node->ip(),
-             kNeedsLost);
-  }
-  return facts;
+// A replica that is being replaced has no volume for a time. A persistent
+// volume belongs to no project once its app is deleted.
+bool IsSound(Model& m, const Volume& volume) {
+  const Project& project = m.ProjectOf(volume.app);
+  return IsSound(m, project) && !volume.requested.contains(0) &&
+         !volume.may_be_missing &&
+         (!volume.is_persistent || project.state.contains(NameOf(volume.app)));
 }
 
-// Whether one replica may stand for the others.
+bool IsLatestClear(const Volume& volume) {
+  return !volume.may_be_missing && !volume.requested.contains(0) &&
+         std::ranges::count(volume.found, 0) <= 1;
+}
+
 bool MayHaveCopies(Model& m, const Project& project) {
   return m.data.projects_with_copies.contains(project.name) ||
          std::ranges::any_of(project.releases, [](const auto& each) {
            return each.second.has_primary;
          });
-}
-
-}  // namespace
-
-Facts FactsOf(Model& m, const Volume& volume) {
-  return FactsOfVolume(m, volume, /*with_trials=*/false);
-}
-
-Facts UnlessLatestIsClear(const Volume& volume) {
-  return If(volume.may_be_missing || volume.requested.contains(0) ||
-                std::ranges::count(volume.found, 0) > 1,
-            kLosesData);
-}
-
-Facts UnlessItHasVolumes(const Project& project) {
-  return If(std::ranges::any_of(
-                project.possible,
-                [](const State& each) { return !each.contains("db"); }),
-            kMissing);
 }
 
 std::string AnyForce(Model& m) { return m.Chance(30) ? " --force" : ""; }
@@ -89,7 +56,7 @@ bool BackUp(Model& m, Volume& volume, int keep, const std::string& flags) {
   const std::string line =
       absl::StrCat("volume backup ", volume.name, kRepository, " --keep=", keep,
                    flags, AnyForce(m));
-  if (!m.Completes(line, FactsOf(m, volume))) return false;
+  if (!m.Completes(line)) return false;
   m.checks.Always("after exit status 0, the repository has a backup",
                   volume.backups.size() > before, volume.name);
   if (volume.backups.size() == before + 1)
@@ -112,7 +79,7 @@ bool BackUpOnce(Model& m) {
                              : !volume->has_log && m.Has("live", 15)
                                  ? " --live"
                                  : " --no-stop --no-live";
-  const bool was_sound = FactsOf(m, *volume) == 0;
+  const bool was_sound = IsSound(m, *volume);
   const io::Instant began = m.now();
   if (!BackUp(m, *volume, m.Draw(1, 3), method) || !was_sound ||
       MayHaveSchedules(m) || m.data.has_former_copy || m.data.has_rival ||
@@ -132,7 +99,7 @@ bool Schedule(Model& m) {
   if (volume == nullptr) return false;
   if (volume->is_scheduled && m.Chance(50)) {
     volume->is_scheduled = !m.is_authorized();
-    m.Run("volume unschedule " + volume->name, FactsOf(m, *volume));
+    m.Run("volume unschedule " + volume->name);
   } else if (BackUp(m, *volume, 3,
                     absl::StrCat(" --every=", kPeriod / 1s, "secs"))) {
     volume->is_scheduled = true;
@@ -157,12 +124,6 @@ bool BackUpProject(Model& m) {
     return true;
   }
   const bool schedules = m.Chance(60);
-  Facts facts = UnlessItHasVolumes(project);
-  for (const auto& [name, each] : m.data.volumes) {
-    if (&m.ProjectOf(name) == &project)
-      facts |= FactsOfVolume(m, each, /*with_trials=*/true);
-  }
-
   const bool takes_all = m.Chance(25);
   const bool takes_one = !takes_all && m.Chance(40);
   if (takes_one) m.data.projects_with_copies.insert(project.name);
@@ -173,7 +134,7 @@ bool BackUpProject(Model& m) {
     absl::StrAppend(&line, " --keep=3 --every=", kPeriod / 1s, "secs",
                     m.Chance(30) ? " --at=00:00" : "");
   const io::Instant began = m.now();
-  if (!m.Completes(line, facts)) return true;
+  if (!m.Completes(line)) return true;
   if (schedules) scheduled.insert(project.name);
   for (const auto& [name, each] : m.data.volumes) {
     // A new schedule leaves a busy volume to its next period.
@@ -218,17 +179,9 @@ void BackUpService(Model& m) {
     return each.replica > 0 && !each.writer->ended;
   });
   if (volume == nullptr || m.ProjectOf(volume->app).open_commands > 0) return;
-  // An outdated instance may have a volume that its service no longer has.
-  const Project& project = m.ProjectOf(volume->app);
-  const bool has_none =
-      project.MayHave([&](const std::string& name, const Service& each) {
-        return name == NameOf(volume->app) &&
-               project.ReleaseOf(each).storage == Storage::kNone;
-      });
-  m.data.projects_with_copies.insert(project.name);
+  m.data.projects_with_copies.insert(m.ProjectOf(volume->app).name);
   m.Completes(absl::StrCat("volume backup ", volume->app, kRepository,
-                           " --no-stop --no-all"),
-              FactsOf(m, *volume) | If(has_none, kMissing));
+                           " --no-stop --no-all"));
 }
 
 // The user deletes a volume by mistake, and its service goes on without data.
@@ -238,7 +191,7 @@ bool BeginEmpty(Model& m) {
            !each.writer->ended;
   });
   if (volume == nullptr || !m.is_authorized() || m.overlaps() ||
-      !m.checks.is_calm() || FactsOf(m, *volume) != 0)
+      !IsSound(m, *volume))
     return false;
   Project& project = m.ProjectOf(volume->app);
   const io::Instant began = m.now();
@@ -249,9 +202,7 @@ bool BeginEmpty(Model& m) {
   volume->may_be_missing = true;
   volume->is_scheduled = false;
   volume->requested.insert(0);
-  // After its restart, an agent reports a user's end only at the next poll.
-  m.Run("volume delete " + volume->name,
-        FactsOf(m, *volume) | If(!m.checks.IsCalmSince(began), kInUse));
+  m.Run("volume delete " + volume->name);
   CompleteFile(m, project, file);
   if (!Deploy(m, project, file) || volume->found.back() != 0 ||
       !BackUp(m, *volume, 1, method))
@@ -261,8 +212,7 @@ bool BeginEmpty(Model& m) {
   m.checks.WhenCalm("an empty volume's backups displace none of its data",
                     began, is_kept, former);
   m.Succeeds(absl::StrCat("volume restore ", volume->name, kRepository,
-                          " --backup=latest --as=", volume->name, "-trial"),
-             FactsOf(m, *volume) | kLosesData);
+                          " --backup=latest --as=", volume->name, "-trial"));
   m.checks.WhenCalm("the latest backup does not hide earlier data", began,
                     absl::StrContains(m.last_output, "and --backup="),
                     m.last_output);

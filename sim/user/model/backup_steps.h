@@ -18,11 +18,12 @@ bool HasBackup(const Volume& volume);
 const Backup& LatestOf(const Volume& volume);
 // The ids of its own backups that Marathon lists, oldest first.
 std::vector<std::string> ListedBackups(Model& m, const Volume& volume);
-Facts FactsOf(Model& m, const Volume& volume);
+// Whether the volume surely exists, and nothing hinders a command about it.
+bool IsSound(Model& m, const Volume& volume);
 // "latest" is refused if the volume may have begun empty after some backup.
-Facts UnlessLatestIsClear(const Volume& volume);
-// A project's commands cover only the volumes that its services mount.
-Facts UnlessItHasVolumes(const Project& project);
+bool IsLatestClear(const Volume& volume);
+// Whether one replica may stand for the others.
+bool MayHaveCopies(Model& m, const Project& project);
 std::string AnyForce(Model& m);
 bool MayHaveSchedules(Model& m);
 

@@ -1,10 +1,9 @@
-// Why a command may fail. Its codes state a cause, and that cause must be a
-// fact of the model.
+// Why a command or a deployment may fail. Its codes state a cause, which the
+// records or the hosts must have shown while it ran.
 
 #ifndef QUORATE_SIM_USER_MODEL_CAUSES_H_
 #define QUORATE_SIM_USER_MODEL_CAUSES_H_
 
-#include <cstdint>
 #include <set>
 #include <string>
 
@@ -12,45 +11,33 @@
 
 namespace quorate::sim::stack::model {
 
-using Facts = uint32_t;  // A set of these.
-enum Fact : Facts {
-  kFault = 1 << 0,       // The cluster is not calm.
-  kDeploying = 1 << 1,   // An earlier command has not been seen to end.
-  kTransfer = 1 << 2,    // Nor has a move, a backup or a restore.
-  kDefect = 1 << 3,      // A program misbehaves.
-  kNotRunning = 1 << 4,  // A service lacks its instances.
-  kNeedsLost = 1 << 5,   // It needs the party whose fault is permanent.
-  kDrained = 1 << 6,
-  kNoRoom = 1 << 7,  // Its replicas need more hosts than there are.
-  kNoSecret = 1 << 8,
-  kNoRegistry = 1 << 9,
-  kNoRepository = 1 << 10,
-  kApart = 1 << 11,  // Two volumes of one service are on two hosts.
-  // The facts above can make work wait. The others can only have it refused.
-  kBlocking = (1 << 12) - 1,
-  kNoRights = 1 << 12,
-  kMissing = 1 << 13,  // The command's object may not exist.
-  kExists = 1 << 14,
-  kNoVersion = 1 << 15,
-  kLosesData = 1 << 16,
-  kInUse = 1 << 17,
-  kMistake = 1 << 18,      // Its input is wrong on purpose.
-  kNewCommit = 1 << 19,    // The cluster has not fetched it yet.
-  kServerFault = 1 << 20,  // A fault has hit a server, or the way to one.
-};
-constexpr Facts If(bool holds, Facts facts) { return holds ? facts : 0; }
-std::string NamesOf(Facts facts);
+class Model;
 
-struct Cause {
-  Facts any_of = 0;         // One of these must hold.
-  bool is_refusal = false;  // The command claims to have changed nothing.
-  // If it names a service or a host, the fact must hold for that one.
-  std::string app;
-  std::string host;
+using Codes = std::set<std::string>;  // See core/protocol/client/causes.h.
+
+// The parts of a command line that the model can judge.
+struct CommandLine {
+  CommandLine(Model& m, const std::string& line);
+
+  bool Has(const char* words) const;
+  // Whether the verb is one of these, which are separated by '|'.
+  bool Is(const char* verbs) const;
+
+  std::string text;
+  std::string verb;      // Such as "scale" or "volume move".
+  std::string subject;   // The first argument, or empty.
+  std::string argument;  // The second.
+  std::string scope;     // That of its project, as in evidence.h.
 };
-// The cause that a failed command states. No fact explains an unknown one.
-Cause CauseOf(const Exit& exit);
-Cause CauseOf(const std::set<std::string>& codes);
+
+// Whether the command claims to have changed nothing.
+bool IsRefusal(const Exit& exit);
+
+// The codes with which the records of this moment let the command be refused.
+Codes RefusalsOf(Model& m, const CommandLine& command);
+// Whether one of the other codes names something that has held since `began`.
+bool IsExplained(Model& m, const CommandLine& command, const Codes& codes,
+                 io::Instant began);
 
 }  // namespace quorate::sim::stack::model
 

@@ -4,48 +4,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "sim/user/model/files.h"
 #include "sim/user/model/history.h"
 #include "sim/user/model/observation.h"
 
 namespace quorate::sim::stack::model {
 namespace {
-
-// A deployment that brings back a service while it is being deleted, and then
-// fails, returns to what still ran. If the service's last upgrade had failed
-// halfway, that is the release before it.
-void AllowReturnBeforeFailedUpgrade(Model& m, Project& project,
-                                    const Effect& effect) {
-  for (const std::string& name : project.halfway) {
-    const auto brings_it_back = [&](State each) {
-      if (each.contains(name)) return false;
-      effect(each);
-      return each.contains(name);
-    };
-    if (!project.state.contains(name) ||
-        std::ranges::none_of(project.possible, brings_it_back))
-      continue;
-    for (const Instance* each : m.programs.Live(project.IdOf(name))) {
-      State state = project.state;
-      if (project.ReleaseOf(state.at(name)).container == each->revision ||
-          !project.releases.at(each->revision).may_have_worked)
-        continue;
-      state.at(name).release = each->revision;
-      project.possible.insert(std::move(state));
-    }
-  }
-}
-
-bool KeepsContainers(const Project& project, const std::string& name) {
-  return project.state.contains(name) &&
-         std::ranges::all_of(project.possible, [&](const State& next) {
-           return next.contains(name) &&
-                  next.at(name).replicas == project.state.at(name).replicas &&
-                  &project.ContainerOf(next.at(name)) ==
-                      &project.ContainerOf(project.state.at(name));
-         });
-}
 
 void CheckConsent(Model& m, const Project& project, State before,
                   const Exit& exit) {
@@ -74,98 +38,6 @@ bool IsMigrationDue(Model& m, const Project& project, const State& state) {
          std::ranges::none_of(m.stack.instances.history(), has_succeeded);
 }
 
-// Whether `after` gives the storage of a service in `before` another image.
-bool ChangesImageOnData(const Project& project, const State& before,
-                        const State& after, const std::string& name) {
-  if (project.is_group || !before.contains(name) || !after.contains(name))
-    return false;
-  const Release& old = project.ContainerOf(before.at(name));
-  const Release& next = project.ContainerOf(after.at(name));
-  return &old != &next && old.storage != Storage::kNone &&
-         next.storage != Storage::kNone;
-}
-
-// The rollback of a deployment that has ended a stop starts the services with
-// the numbers that they last had.
-void AllowStartOfEarlierRevisions(Project& project) {
-  State state = project.state;
-  for (auto& [name, service] : state) {
-    if (service.replicas == 0 && project.history.rules.Has(name))
-      service.replicas =
-          project.history.rules.experience
-              .at(project.history.rules.services.at(name).revision().number)
-              .ran;
-  }
-  project.possible.insert(std::move(state));
-}
-
-// Records what the command may do. Returns the facts that bear on it.
-Facts Permit(Model& m, Project& project, const Change& change,
-             const Effect& effect) {
-  const bool was_known = project.open_commands == 0;
-  AllowReturnBeforeFailedUpgrade(m, project, effect);
-  project.Allow(effect);
-  Facts facts =
-      (FactsOf(m, project) & ~If(was_known, kDeploying)) | change.facts;
-  for (auto& [name, volume] : m.data.volumes) {
-    if (!volume.may_be_missing || &m.ProjectOf(name) != &project) continue;
-    facts |= kLosesData;
-    // A schedule needs either its volume or its service.
-    for (const State& each : project.possible)
-      volume.is_scheduled &= each.contains(NameOf(volume.app));
-  }
-
-  project.hindrances |= facts & kBlocking;
-  if (IsMigrationDue(m, project, project.state))
-    project.steady.erase(kMigration);
-  // A start that fails spares the services that it has started.
-  project.may_mix |= std::ranges::any_of(project.state, [](const auto& each) {
-    return each.second.replicas == 0;
-  });
-  if (!project.is_group) AllowStartOfEarlierRevisions(project);
-  for (const std::string& name : was_known ? change.services : AllServices()) {
-    // A failed deployment spares the new services that have started, the
-    // orphans, and the new images that have run on data.
-    project.may_mix |=
-        std::ranges::any_of(project.possible, [&](const State& each) {
-          return each.contains(name) != project.state.contains(name) ||
-                 ChangesImageOnData(project, project.state, each, name);
-        });
-    project.changing.insert(name);
-    if (was_known && !change.restarts && !project.is_group &&
-        !IsOneShot(name) && KeepsContainers(project, name)) {
-      m.traffic.Disturb(project.IdOf(name), 0);
-      continue;
-    }
-    project.steady.erase(name);
-    const bool may_fail =
-        project.MayHave([&](const std::string& id, const Service& each) {
-          return id == name && project.IsDefective(each);
-        });
-    may_fail ? m.traffic.Disturb(project.IdOf(name))
-             : m.traffic.OnRolling(project, name);
-  }
-  return facts;
-}
-
-// Notes the deployment that the command has started, or may have.
-void RecordOutcome(Model& m, Project& project, const Exit& exit) {
-  const std::vector<std::string> words =
-      absl::StrSplit(exit.output, absl::ByAnyChar(" \n"));
-  bool has_started = false;
-  for (size_t i = 2; i < words.size(); ++i) {
-    if (words[i - 2] != "deployment" || words[i] != "started") continue;
-    project.deployments[words[i - 1]] = exit.began;
-    has_started = true;
-  }
-  if (!m.checks.IsCalmSince(exit.began) &&
-      (absl::StrContains(exit.output, "retrying") ||
-       (!has_started && !exit.status.ok()))) {
-    project.has_lost_request = true;
-    if (!exit.status.ok() || m.overlaps()) project.halfway = project.changing;
-  }
-}
-
 // A command has replaced the service's containers, and has exited with 0.
 void CheckReplacement(Model& m, const Project& project, const std::string& name,
                       const State& before, const Exit& exit) {
@@ -191,30 +63,6 @@ void CheckReplacement(Model& m, const Project& project, const std::string& name,
           "after exit status 0, no old instance runs within reach",
           each->revision != project.ReleaseOf(before.at(name)).container,
           each->ToString());
-  }
-}
-
-// A deployment has failed for a defect. `wanted` is what it was to deploy.
-void CheckNoDowngrade(Model& m, const Project& before, const State& wanted,
-                      const State& shown, const Exit& exit) {
-  for (const auto& [name, service] : wanted) {
-    const Release& release = before.ReleaseOf(service);
-    if (!ChangesImageOnData(before, before.state, wanted, name) ||
-        release.storage > Storage::kTwoVolumes ||
-        release.storage != before.ReleaseOf(before.state.at(name)).storage ||
-        before.IsDefective(service) || release.deadline_seconds != 0)
-      continue;
-    const bool has_run = std::ranges::any_of(
-        m.stack.instances.history(),
-        [&, app = before.IdOf(name)](const Instance& each) {
-          return each.app == app && each.revision == release.container &&
-                 each.started > exit.began;
-        });
-    m.checks.WhenCalm(
-        "no other service's failure downgrades a database", exit.began,
-        !has_run ||
-            (shown.contains(name) && shown.at(name).release == service.release),
-        name, " in ", ToString(shown), ": ", exit.output);
   }
 }
 
@@ -257,16 +105,18 @@ void CheckCanaries(Model& m, const Project& project, const Exit& exit) {
                   exit.output);
 }
 
-// `change` has made `project` of `before`, and has exited with 0.
+// `request` has made `project` of `before`, and has exited with 0.
 void CheckServices(Model& m, Project& project, const Project& before,
-                   const Change& change, Facts facts, const Exit& exit) {
+                   const Request& request, const Exit& exit) {
+  const bool was_hindered =
+      m.evidence.ShowsHindrance(exit.began, project.IdOf(""));
   for (const auto& [name, service] : project.state) {
     const bool is_new = !before.state.contains(name) ||
                         &project.ContainerOf(before.state.at(name)) !=
                             &project.ContainerOf(service);
     if (is_new) project.halfway.erase(name);
     if (is_new) CheckReplacement(m, project, name, before.state, exit);
-    if (!change.services.contains(name) || (facts & kBlocking) != 0) continue;
+    if (!request.services.contains(name) || was_hindered) continue;
     const std::string deviation = CompareProcesses(m, project, name);
     m.checks.WhenCalm("after exit status 0, all instances run", exit.began,
                       deviation.empty(), deviation);
@@ -277,6 +127,35 @@ void CheckServices(Model& m, Project& project, const Project& before,
       CheckOutage(m, project.IdOf(name), exit);
     }
   }
+}
+
+// Scaling and restarting make no revision. A project's rollback during an
+// upgrade therefore returns all services, whatever else has joined it.
+void CheckWholeRollback(Model& m, const Project& project, const Project& before,
+                        const Exit& exit) {
+  if (before.commits.empty() || !project.halfway.empty() ||
+      !exit.command.starts_with("mesos rollback " + project.name) ||
+      project.history.may_name_version ||
+      project.commits.size() != before.commits.size() + 1)
+    return;
+  const Commit& upgrade = before.commits.front();
+  const auto has_joined = [&](const Commit& each) {
+    return each.kind == Commit::Kind::kEdit &&
+           (&each == &upgrade || HaveSameReleases(each.before, before.state));
+  };
+  const bool has_stop =
+      before.HasLately([](const std::string&, const Service& each) {
+        return each.replicas == 0;
+      });
+  if (!std::ranges::all_of(before.commits, has_joined) || has_stop ||
+      HaveSameReleases(upgrade.before, before.state) ||
+      HasEndedByItself(m, upgrade))
+    return;
+  m.checks.WhenCalm("a rollback during an upgrade returns all of its services",
+                    upgrade.requested,
+                    HaveSameReleases(upgrade.before, project.state),
+                    ToString(project.state), " instead of ",
+                    ToString(upgrade.before), ": ", exit.output);
 }
 
 // The job's release if it is new, and so is one that cannot work. Otherwise 0.
@@ -293,23 +172,59 @@ int UnverifiedJob(Model& m, const Project& project, const State& file) {
              : 0;
 }
 
-std::string DrawFlags(Model& m, const Project& project, const Change& change) {
+std::string DrawFlags(Model& m, const Project& project,
+                      const Request& request) {
   std::string flags = m.overlaps() ? " --detach" : "";
   if (m.Chance(project.open_commands > 0 ? 50 : 15 * m.Knob("force")) ||
-      change.forces)
+      request.forces)
     flags += " --force";
-  if ((change.facts & kLosesData) != 0 && (m.is_careful() || m.Chance(70)))
+  if ((request.line.starts_with("deploy") ||
+       request.line.starts_with("rollback")) &&
+      project.MayDropMount(request.effect) && (m.is_careful() || m.Chance(70)))
     flags += " --replace-volumes";
   return flags;
+}
+
+// Runs the command. It stays among the project's requests if it may yet arrive.
+Exit Send(Model& m, Project& project, Request& request) {
+  request.began = m.now();
+  request.line += DrawFlags(m, project, request);
+  project.unverified_job = request.unverified_job;
+  if (IsMigrationDue(m, project, project.state))
+    project.steady.erase(kMigration);
+  ++project.open_commands;
+  const auto own = project.requests.insert(project.requests.end(), request);
+  const Exit exit = m.Run(request.line);
+  m.clients.EndDeployment(exit.status.ok() && !exit.held() && !m.overlaps());
+  request.commits = own->commits;
+  own->is_lost =
+      !m.was_refused &&
+      ((!exit.status.ok() && own->commits == 0 &&
+        (exit.was_interrupted() || !m.checks.IsCalmSince(exit.began))) ||
+       (absl::StrContains(exit.output, "retrying") &&
+        !m.checks.IsCalmSince(exit.began)));
+  if (m.was_refused) {
+    m.checks.Always("a refused command commits nothing",
+                    own->commits == 0 || project.requests.size() > 1,
+                    exit.output);
+    if (project.commits.empty() || project.open_commands > 1)
+      --project.open_commands;
+  } else if (own->commits == 0) {
+    // A change of the history alone has no record of its own.
+    if (!exit.status.ok()) project.history.predicted.reset();
+    Predict(m, project, request);
+  }
+  if (!own->is_lost) project.requests.erase(own);
+  return exit;
 }
 
 // The user skips the verification of some correct files, and is then promised
 // nothing about requests.
 void WatchRequests(Model& m, const Project& project, const State& file,
-                   Change& change) {
+                   Request& request) {
   if (!project.IsDefective(file)) {
     if (m.Knob("no-verify") != 0 && !m.is_careful() && !m.Chance(70))
-      return absl::StrAppend(&change.line, " --no-verify");
+      return absl::StrAppend(&request.line, " --no-verify");
     m.traffic.Plan(project, file);
   }
   if (m.is_authorized()) m.clients.BeginDeployment(project, file);
@@ -331,54 +246,34 @@ std::set<std::string> Differences(const State& a, const State& b) {
   return names;
 }
 
-bool Apply(Model& m, Project& project, const Change& change) {
-  if (!m.is_authorized()) return m.Completes(change.line, 0);
-  // No command changes the number of a migration's runs.
-  const Effect effect = [&change](State& state) {
-    change.effect(state);
-    if (state.contains(kMigration)) state[kMigration].replicas = 1;
-  };
+bool Apply(Model& m, Project& project, Request request) {
+  if (!m.is_authorized()) return m.Completes(request.line);
+  if (request.effect) {
+    request.effect = [effect = request.effect](State& state) {
+      effect(state);
+      if (state.contains(kMigration)) state[kMigration].replicas = 1;
+    };
+  }
   const Project before = project;
-  const bool was_known = project.open_commands == 0;
-  auto predicted_history = project.history.predicted;
-  if (predicted_history && !change.predict(*predicted_history))
-    predicted_history.reset();
-  const std::string flags = DrawFlags(m, project, change);
-  const Facts facts = Permit(m, project, change, effect);
-  project.unverified_job = change.unverified_job;
-  const Exit exit =
-      m.Run(change.line + flags,
-            facts & ~If(absl::StrContains(flags, "--replace"), kLosesData));
-  m.clients.EndDeployment(exit.status.ok() && !exit.held() && !m.overlaps());
-  if (m.was_refused) {
-    project.possible = before.possible;
-    project.open_commands = before.open_commands;
-    project.history.predicted = before.history.predicted;
-  } else {
-    RecordOutcome(m, project, exit);
-  }
+  const Exit exit = Send(m, project, request);
   if (exit.held()) CheckCanaries(m, project, exit);
-  const bool is_done = exit.status.ok() && !exit.held() && !m.overlaps();
-  if (is_done && was_known) {
-    project.Require(effect);
-    project.history.predicted = std::move(predicted_history);
+  if (request.commits > 0) CheckWholeRollback(m, project, before, exit);
+  const bool is_alone = before.open_commands == 0 && !m.overlaps();
+  if (exit.status.ok() && request.effect &&
+      (request.commits == 0 ? project.commits.size() == before.commits.size()
+                            : is_alone)) {
+    State predicted = project.state;
+    request.effect(predicted);
+    m.checks.Always("after exit status 0, the change is in effect",
+                    Matches(predicted, project.state), project.name, " has ",
+                    ToString(project.state), " instead of ",
+                    ToString(predicted));
   }
-  if (m.overlaps() || !Observe(m, project)) return false;
-  if (!is_done) {
-    State wanted = before.state;
-    effect(wanted);
-    if (was_known && project.ailing.empty() && (facts & kBlocking) == kDefect)
-      CheckNoDowngrade(m, before, wanted, project.state, exit);
+  if (m.overlaps() || !Observe(m, project) || !exit.status.ok() ||
+      exit.held() || !is_alone)
     return false;
-  }
-  State predicted = project.state;
-  effect(predicted);
-  m.checks.Always("after exit status 0, the change is in effect",
-                  Matches(predicted, project.state), project.name, " has ",
-                  ToString(project.state), " instead of ", ToString(predicted));
-  if (!was_known) return false;
   CheckConsent(m, project, before.state, exit);
-  CheckServices(m, project, before, change, facts, exit);
+  CheckServices(m, project, before, request, exit);
   return true;
 }
 
@@ -386,24 +281,20 @@ bool Deploy(Model& m, Project& project, State file, bool forces) {
   // A file cannot say that a global service is stopped.
   if (file.contains(kGlobal)) file[kGlobal].replicas = 1;
   const std::string path = WriteFile(m.stack, project, file);
-  const bool was_sound = FactsOf(m, project) == 0 && m.checks.is_calm();
-  const State before = project.state;
-  Change change = {
+  Request request = {
       (project.is_group ? "deploy " : "deploy --remove-orphans ") + path,
-      [file](State& state) { state = file; }, Differences(before, file)};
-  change.predict = std::bind_front(PredictFile, std::cref(project), file);
-  if (file.contains(kMigration) && IsMigrationDue(m, project, before))
-    change.services.insert(kMigration);
-  change.forces = forces;
-  change.unverified_job = UnverifiedJob(m, project, file);
-  change.services.insert(project.labelled_pods.begin(),
-                         project.labelled_pods.end());
-  for (const State& each : project.possible)
-    change.facts |= If(project.DropsMount(each, file), kLosesData);
+      [file](State& state) { state = file; }, Differences(project.state, file)};
+  request.predict = std::bind_front(PredictFile, std::cref(project), file);
+  if (file.contains(kMigration) && IsMigrationDue(m, project, project.state))
+    request.services.insert(kMigration);
+  request.forces = forces;
+  request.unverified_job = UnverifiedJob(m, project, file);
+  request.services.insert(project.labelled_pods.begin(),
+                          project.labelled_pods.end());
   m.Note(absl::StrCat("the file of ", project.name, " has ", ToString(file)));
   if (m.is_authorized()) project.file = file;
-  if (was_sound) WatchRequests(m, project, file, change);
-  return Apply(m, project, change);
+  if (IsSound(m, project)) WatchRequests(m, project, file, request);
+  return Apply(m, project, std::move(request));
 }
 
 }  // namespace quorate::sim::stack::model

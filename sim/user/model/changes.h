@@ -1,10 +1,9 @@
-// The commands that change the services of a project, and what their exit
-// statuses promise.
+// The commands that change the services of a project, what Marathon may commit
+// for them, and what their exit statuses promise.
 
 #ifndef QUORATE_SIM_USER_MODEL_CHANGES_H_
 #define QUORATE_SIM_USER_MODEL_CHANGES_H_
 
-#include <functional>
 #include <set>
 #include <string>
 
@@ -12,24 +11,15 @@
 
 namespace quorate::sim::stack::model {
 
-struct Change {
-  std::string line;
-  Effect effect;
-  std::set<std::string> services;  // Those that it may change.
-  Facts facts = 0;                 // Beyond those of the project.
-  bool restarts = false;  // It also replaces the containers that stay the same.
-  int unverified_job = 0;
-  bool forces = false;
-  // Applies the command to the specification, unless it returns false.
-  std::function<bool(specification::Project&)> predict = [](const auto&) {
-    return false;
-  };
-};
-
 // If these return true, the command has succeeded, no other one was open, and
-// the project is known to be in the new state.
-bool Apply(Model& m, Project& project, const Change& change);
+// the project is at rest in the new state.
+bool Apply(Model& m, Project& project, Request request);
 bool Deploy(Model& m, Project& project, State file, bool forces = false);
+
+// Checks the commit, and makes `after` the project's state.
+void OnCommitted(Model& m, Project& project, Commit commit, const State& after);
+// Marathon's records have returned to a moment with this state.
+void OnReturned(Model& m, Project& project, const State& state);
 
 std::set<std::string> AllServices();
 std::set<std::string> Differences(const State& a, const State& b);

@@ -109,9 +109,8 @@ BackupAttempt TryClusterBackup(Model& m, const std::string& line) {
   if (has_fault)
     (m.Chance(50) ? restic.after_upload : restic.before_forget) =
         absl::UnavailableError("connection reset by peer");
-  BackupAttempt attempt{m.Succeeds(
-      line, If(has_fault, kNoRepository) |
-                If(m.stack.faults.lasting().has_value(), kNeedsLost))};
+  if (has_fault) m.evidence.Note(Condition::kNoRepository, "the cluster");
+  BackupAttempt attempt{m.Succeeds(line)};
   if (restic.uploads > before) {
     attempt.snapshot = restic.snapshots.back().id;
     attempt.counts = restic.after_upload.ok();

@@ -69,7 +69,7 @@ void PushCommit(Model& m, Push kind) {
   const answers::Source source = NewsSource(m);
   if (source.id().empty()) {
     AskForHead(m);
-    m.Run(kFollowNews, FactsOfAll(m));
+    m.Run(kFollowNews);
   } else if (m.Chance(30)) {
     // A load balancer that is down takes no call, and the poll finds the
     // commit.
@@ -104,13 +104,13 @@ void PushDuringStop(Model& m) {
   Followed& news = m.followed;
   TouchNews(m);
   news.may_be_stopped = true;
-  if (!m.Run("stop news", FactsOfAll(m)).status.ok()) return;
+  if (!m.Run("stop news").status.ok()) return;
   PushCommit(m, Push::kGood);
   m.stack.world.RunFor(m.Seconds(20, 40));
   m.checks.Always("a commit starts no stopped project",
                   news.releases.at(HeadRelease(m)).migrations.empty(),
                   news.git.head());
-  news.may_be_stopped = !m.Run("start news", FactsOfAll(m)).status.ok();
+  news.may_be_stopped = !m.Run("start news").status.ok();
 }
 
 bool PushAnyCommit(Model& m) {
@@ -122,9 +122,13 @@ bool PushAnyCommit(Model& m) {
 
 bool PushUnwantedCommit(Model& m) {
   if (m.followed.releases.empty() || !m.is_authorized()) return false;
-  const bool is_at_rest = !m.followed.unsettled_since && m.checks.is_calm() &&
-                          m.Obstructions() == 0;
-  is_at_rest&& m.Chance(50) ? PushDuringStop(m) : WithdrawCommit(m);
+  const bool is_at_rest =
+      !m.followed.unsettled_since && m.checks.is_calm() && !m.IsObstructed();
+  if (is_at_rest && m.Chance(50)) {
+    PushDuringStop(m);
+  } else {
+    WithdrawCommit(m);
+  }
   return true;
 }
 
@@ -138,9 +142,8 @@ bool RollCommitBack(Model& m) {
   const answers::Source before = NewsSource(m);
   const bool is_head = before.commit() == news.git.head();
   news.may_be_overruled = true;
-  const Exit exit =
-      m.Run("rollback news", FactsOfAll(m) | kNoVersion | kMissing | kDefect |
-                                 If(!is_head, kNewCommit));
+  if (!is_head) m.evidence.Note(Condition::kOtherWork, "/news/");
+  const Exit exit = m.Run("rollback news");
   const bool goes_back = absl::StrContains(exit.output, "return to version");
   if (is_head && !before.operation().empty() && !before.has_deployment_id() &&
       news.git.commits.back().build_time > 60min)
@@ -164,18 +167,17 @@ bool RollCommitBack(Model& m) {
 
 bool ChangeFollowing(Model& m) {
   if (!TouchNews(m)) return false;
-  const Facts facts = FactsOfAll(m) | kMissing;
   m.stack.mesos.files["/token"] = "token";
   const int choice = m.Draw(0, 3);
   if (choice == 0) {
     m.Note("the follower crashes");
     m.followed.git.CrashFollowers();
   } else if (choice == 1) {
-    m.Run("follow news --git-credentials=/token --detach", facts);
+    m.Run("follow news --git-credentials=/token --detach");
   } else {
     AskForHead(m);
-    if (choice == 2) m.Run("follow news --stop", facts);
-    m.Run(choice == 2 ? kFollowNews : "follow news --now --detach", facts);
+    if (choice == 2) m.Run("follow news --stop");
+    m.Run(choice == 2 ? kFollowNews : "follow news --now --detach");
   }
   return true;
 }
@@ -197,7 +199,7 @@ std::string FindCommitUnderWay(Model& m) {
     if (!absl::StrContains(problems, "'mesos follow news --now'"))
       return "no problem names the waiting commit: " + problems;
     AskForHead(m);
-    m.Run("follow news --now --detach", FactsOfAll(m));
+    m.Run("follow news --now --detach");
     return "the head is asked for";
   }
   const auto deployments = m.Deployments({.name = "news"});
@@ -240,7 +242,7 @@ void OnFollowedStarted(Model& m, const Instance& instance) {
       is_new ? release.migrations.size() <= release.requests
              : m.followed.unsettled_since &&
                    (!m.checks.IsCalmSince(*m.followed.unsettled_since) ||
-                    m.Obstructions() != 0),
+                    m.IsObstructed()),
       instance.ToString());
 }
 
@@ -260,8 +262,7 @@ void SettleFollowed(Model& m) {
     AskForHead(m);
     m.Run(kFollowNews);
   }
-  if (std::exchange(news.may_be_stopped, false))
-    m.Run("start news --force", kDeploying | kMissing);
+  if (std::exchange(news.may_be_stopped, false)) m.Run("start news --force");
   const auto await = [&] {
     m.checks.Await("each commit comes to an end", 30min,
                    [&] { return FindCommitUnderWay(m); });

@@ -111,6 +111,7 @@ void Data::Check(Volume& volume, Row row, const std::string& reader) {
   // Marathon returns to the former data if the service fails on the new.
   volume.requested.merge(volume.rows);
   volume.rows = {row};
+  volume.formats[last_row_ + 1] = volume.format();
 }
 
 void Data::WriteRows() {

@@ -37,6 +37,11 @@ struct Backup {
 };
 
 struct Volume {
+  // That of its present row.
+  int format() const {
+    return std::prev(formats.upper_bound(*rows.begin()))->second;
+  }
+
   std::string name;
   std::string app;
   int replica = 0;             // 0 unless each replica has a volume of its own.
@@ -46,6 +51,7 @@ struct Volume {
   const Instance* writer = nullptr;
   // The last acknowledged row, and those whose writes have failed since.
   Rows rows = {0};
+  std::map<Row, int> formats = {{0, 0}};  // From each of these rows on.
   // The other moments that the user has asked for, and may still get.
   Rows requested;
   bool latest_is_requested = false;

@@ -95,12 +95,29 @@ void DrawContainer(Model& m, const Project& project, const std::string& name,
   r.is_slow =
       r.storage == Storage::kNone && !r.has_health_check && has("slow", 40);
   if (m.Knob("steps-ports") != 0) DrawPorts(m, r);
-  r.ignores_stop = !r.is_slow && has("ignores stop", 10);
+  r.ignores_stop =
+      !r.is_slow &&
+      (has("ignores stop", 10) ||
+       (!r.needs_db.empty() &&
+        m.HasProgramsThat(absl::StrCat("save on exit", r.container), 60)));
   if (r.storage != Storage::kNone) return;
   if (!r.is_published() && has("host port", 20))
     r.host_port = project.PortOf(name) + 20;
   if (r.host_port == 0 && has("constraint", 10))
     r.avoided_host = m.AnyHost().ip();
+}
+
+void DrawUseOfData(Model& m, Project& project, const State& file,
+                   const std::string& name, Release& r) {
+  if (r.storage == Storage::kOneVolume || r.storage == Storage::kTwoVolumes) {
+    if (m.HasProgramsThat(absl::StrCat("convert", r.container), 30))
+      project.format = r.container;
+  }
+  r.format = project.format;
+  r.reads_db =
+      name == kScheduled && file.contains("db") &&
+      project.ReleaseOf(file.at("db")).storage == Storage::kOneVolume &&
+      m.HasProgramsThat(absl::StrCat("read db", r.container), 70);
 }
 
 }  // namespace
@@ -111,10 +128,13 @@ Release& Renew(Model& m, Project& project, State& file,
   const auto has = DiceOf(m, number);
   Release& r = project.releases[number] = {
       .container = number, .written_at = m.now(), .is_app = project.is_group};
+  r.upload = number;
   if (!IsOptional(name)) {
     const bool keeps_storage = file.contains(name) && !has("storage", 8);
     r.storage = keeps_storage ? project.ReleaseOf(file.at(name)).storage
                               : DrawStorage(m, project, name);
+    if (name == "api" && project.has_shared_path)
+      r.storage = Storage::kSharedPath;
     DrawContainer(m, project, name, r);
     DrawPolicies(m, project, name, number, r);
   }
@@ -127,7 +147,8 @@ Release& Renew(Model& m, Project& project, State& file,
     r.is_built = r.storage != Storage::kImageVolume &&
                  m.Knob("step-build") != 0 && has("build", 20);
   }
-  if (IsOneShot(name) && has("constraint", 30))
+  DrawUseOfData(m, project, file, name, r);
+  if (IsOneShot(name) && !r.reads_db && has("constraint", 30))
     r.avoided_host = m.AnyHost().ip();
   if (name == "web" && file.contains(kMigration))
     r.migration = file.at(kMigration).release;

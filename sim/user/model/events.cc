@@ -22,6 +22,25 @@ bool IsSickReplica(Model& m, const Volume& volume) {
          std::ranges::any_of(m.programs.Live(volume.app), works);
 }
 
+// A process converts its volume once it works.
+void Convert(Model& m, Volume& volume) {
+  if (volume.writer->ended) return;
+  const Programs::Process& process = m.programs.Of(*volume.writer);
+  if (process.works() && process.release->format > volume.format())
+    volume.formats[*volume.rows.rbegin()] = process.release->format;
+}
+
+// The release is of no use from now on.
+void CrashOnLaterFormat(Model& m, const Volume& volume, Release& release) {
+  if (volume.format() <= release.format) return;
+  if (release.defect == Defect::kNone)
+    m.Note(absl::StrCat("r", release.container, " cannot read ", volume.name));
+  release.defect = Defect::kCrashes;
+  release.is_incurable = true;
+  m.ProjectOf(volume.app).ailing.insert(NameOf(volume.app));
+  m.Disturb(volume.app);
+}
+
 void Tick(Model& m) {
   m.stack.world.After(kTick, "the user looks", [&m] { Tick(m); });
   if (m.on_tick) m.on_tick();
@@ -32,14 +51,17 @@ void Tick(Model& m) {
   m.clients.Tick();
   const int64_t tick = m.stack.world.elapsed() / kTick;
   if (tick % 4 != 0) return;
+  m.evidence.Collect();
   m.data.WriteRows();
   for (auto& [name, volume] : m.data.volumes) {
+    Convert(m, volume);
     volume.stale_since =
         IsSickReplica(m, volume)
             ? std::optional(volume.stale_since.value_or(m.now()))
             : std::nullopt;
   }
   if (tick % 12 != 0) return;
+  if (m.projects.front().has_shared_path) MountSharedStorage(m.stack);
   m.traffic.CheckTunnelsToLostHost();
   for (const Project& project : m.projects) {
     for (const auto& [name, service] : project.state) {
@@ -71,13 +93,12 @@ void CheckSecret(Model& m, const Instance& instance, const std::string& text,
                                 : std::min(found->second, m.now());
   m.checks.Always("a process gets no secret from before its definition",
                   until >= defined_at, instance.ToString(), " has ", text);
-  if (m.Obstructions() == 0)
+  if (!m.IsObstructed())
     m.checks.WhenCalm("a process gets the current secret",
                       m.now() - kLaunchTime, m.now() <= until + kLaunchTime,
                       instance.ToString(), " has ", text);
 }
 
-// Checks what a container is given at its first start.
 // The project's migration, which depends on `db`, has just started.
 void CheckDataOfMigration(Model& m, const Project& project) {
   const auto& lost = m.stack.faults.lasting();
@@ -95,6 +116,7 @@ void CheckDataOfMigration(Model& m, const Project& project) {
           volume->second.writer->host != lost->node);
 }
 
+// Checks what a container is given at its first start.
 void CheckInputs(Model& m, const Instance& instance, const Release& release) {
   const auto& history = m.stack.instances.history();
   if (std::ranges::count_if(history, [&](const Instance& each) {
@@ -111,11 +133,11 @@ void CheckInputs(Model& m, const Instance& instance, const Release& release) {
     CheckSecret(m, instance, read("/run/secrets/key"), release.written_at);
   if (release.has_file_secret)
     m.checks.Always("a process has the secret of its release",
-                    NumberIn(read("/run/secrets/own")) == release.container,
+                    NumberIn(read("/run/secrets/own")) == release.upload,
                     instance.ToString());
   if (release.has_upload)
     m.checks.Always("a process has the files of its release",
-                    NumberIn(read("/app.conf")) == release.container,
+                    NumberIn(read("/app.conf")) == release.upload,
                     instance.ToString());
   if (!release.avoided_host.empty())
     m.checks.Always("a process meets its constraints",
@@ -166,13 +188,20 @@ void OnStarted(Model& m, const Instance& instance) {
   if (instance.revision == 0)
     return m.checks.Always("only a deployed service starts", false,
                            instance.ToString());
-  const Release& release =
-      m.ProjectOf(instance.app).releases.at(instance.revision);
+  Release& release = m.ProjectOf(instance.app).releases.at(instance.revision);
   m.programs.OnStarted(instance, release);
   CheckCause(m, instance);
   m.traffic.OnStarted(m.ProjectOf(instance.app), instance);
   CheckInputs(m, instance, release);
   if (release.storage == Storage::kNone) return;
+  if (release.storage == Storage::kSharedPath) {
+    // A restored Marathon does not know where the writer has gone since.
+    return m.stack.product.cluster.checks().one_writer().Takes(
+        "the shared path of " + instance.app,
+        {instance.host->name(), instance.spec.id, instance.ToString()},
+        m.data.has_former_copy ? OneWriter::Overlap::kGivenUp
+                               : OneWriter::Overlap::kIfRetired);
+  }
   Volume volume = {.name = instance.app,
                    .app = instance.app,
                    .has_log = release.storage == Storage::kTwoVolumes,
@@ -189,6 +218,17 @@ void OnStarted(Model& m, const Instance& instance) {
     absl::StrAppend(&volume.name, "-", index);
   }
   m.data.OnStarted(instance, volume);
+  CrashOnLaterFormat(m, m.data.volumes.at(volume.name), release);
+}
+
+void CheckEndOfDb(Model& m, const Project& project, const Instance& db) {
+  for (const std::string& name : project.ending_before_db) {
+    m.checks.WhenCalm("a service outlasts those that depend on it",
+                      project.commits.back().requested,
+                      m.programs.Live(project.IdOf(name)).empty() ||
+                          project.ailing.contains("db"),
+                      db.ToString(), " ends before ", name);
+  }
 }
 
 void OnEnded(Model& m, const Instance& instance) {
@@ -198,7 +238,7 @@ void OnEnded(Model& m, const Instance& instance) {
   Project& project = m.ProjectOf(instance.app);
   m.traffic.OnEnded(project, instance);
   // A replacement may be unable to start.
-  if ((m.Obstructions() & (kNoRegistry | kNoSecret)) != 0)
+  if (m.IsObstructed({Condition::kNoRegistry, Condition::kNoSecret}))
     m.traffic.ForgetLosses();
   m.programs.OnEnded(instance);
   if (!instance.wait_status) {
@@ -207,6 +247,7 @@ void OnEnded(Model& m, const Instance& instance) {
   }
   m.stack.faults.OnStep(instance.host);
   m.ambush.OnProcessEnded();
+  if (NameOf(instance.app) == "db") CheckEndOfDb(m, project, instance);
   CheckCause(m, instance);
 }
 

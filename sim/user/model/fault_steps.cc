@@ -192,7 +192,7 @@ bool BreakRegistry(Model& m) {
     m.Note("the registry is gone");
     m.stack.product.remote.registry_error =
         absl::UnavailableError("no such host");
-    m.Obstruct(kNoRegistry, [&m] {
+    m.Obstruct(Condition::kNoRegistry, [&m] {
       m.stack.product.remote.registry_error = absl::OkStatus();
     });
     return true;
@@ -215,7 +215,7 @@ bool BreakTransfers(Model& m) {
   m.data.fate = [=, left = m.Draw(1, 8)]() mutable {
     return --left == 0 || (lasts && left < 0) ? fate : TaskFate::kRuns;
   };
-  m.Obstruct(kNoRepository, [&m] { m.data.fate = nullptr; });
+  m.Obstruct(Condition::kNoRepository, [&m] { m.data.fate = nullptr; });
   return true;
 }
 
@@ -236,6 +236,32 @@ void CheckEditOfWrittenUpload(Model& m, const Project& project,
                     exit.began - 1min, !exit.status.ok(), exit.output);
 }
 
+// Docker would keep the file when it replaces the container.
+void DeployBesideWrittenUpload(Model& m, Project& project,
+                               const Instance& writer) {
+  const std::string name = NameOf(writer.app);
+  if (!IsSound(m, project) || IsOptional(name) ||
+      project.state.at(name).replicas != 1 || m.stack.faults.lasting())
+    return;
+  State file = project.state;
+  const int former = project.ContainerOf(file.at(name)).container;
+  EditInPlace(m, project, file, name);
+  Release& next = project.releases.at(file.at(name).release);
+  next.container = file.at(name).release;
+  next.written_at = m.now();
+  next.has_canary = false;
+  CompleteFile(m, project, file);
+  const io::Instant began = m.now();
+  if (former != writer.revision || !Deploy(m, project, file)) return;
+  for (const Instance* each : m.programs.Live(writer.app)) {
+    m.checks.WhenCalm(
+        "a successor continues the file that was written", began,
+        each->ReadOnHost(m.stack.SourceOfMount(*each, "/app.conf"))
+            .ends_with(" "),
+        each->ToString());
+  }
+}
+
 // The change must be reported, since another host would not get it.
 bool WriteToUpload(Model& m) {
   for (const auto& [id, process] : m.programs.running) {
@@ -248,8 +274,10 @@ bool WriteToUpload(Model& m) {
     FileSystem& files = each.host->files();
     AppendToFile(files, files.RealPath(path).value_or(path), " ");
     Project& project = m.ProjectOf(each.app);
-    project.written_uploads.insert(process.release->container);
-    CheckEditOfWrittenUpload(m, project, each.app, process.release->container);
+    project.written_uploads.insert(process.release->upload);
+    CheckEditOfWrittenUpload(m, project, each.app, each.revision);
+    if (m.HasProgramsThat("are upgraded after writing", 70))
+      DeployBesideWrittenUpload(m, project, each);
     return true;
   }
   return false;
@@ -267,7 +295,7 @@ bool BreakReloads(Model& m) {
 bool RefuseAlerts(Model& m) {
   m.Note("the webhook refuses all alerts");
   m.stack.product.webhook.refuses = true;
-  m.Obstruct(0, [&m] { m.stack.product.webhook.refuses = false; });
+  m.AtCheckpoint([&m] { m.stack.product.webhook.refuses = false; });
   return true;
 }
 
@@ -300,14 +328,14 @@ bool CrashAnyProcess(Model& m, bool is_agent_sound) {
   // Without leaders, nothing else ends a process that no command has touched.
   const bool was_steady = project.steady.erase(name) > 0 ||
                           (is_agent_sound && !project.changing.contains(name) &&
-                           m.Obstructions() == 0 && !m.has_transfers &&
+                           !m.IsObstructed() && !m.has_transfers &&
                            m.programs.Of(*process).works());
   const io::Instant began = m.now();
   m.Note(process->ToString() + " crashes");
   m.traffic.Disturb(process->app);
   // An edit changes the policy of a running container.
   const auto may_have_limit = [&](bool has_limit) {
-    return project.MayHave([&](const std::string& id, const Service& each) {
+    return project.HasLately([&](const std::string& id, const Service& each) {
       return id == name &&
              (project.ReleaseOf(each).restart == "on-failure:3") == has_limit;
     });

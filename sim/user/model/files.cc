@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
@@ -18,14 +19,6 @@ struct Items {
   }
   std::string text;
 };
-
-std::string ImageOf(const Project& project, const std::string& name,
-                    const Release& release) {
-  return release.moves_tag
-             ? absl::StrCat("registry.test/", project.name, "-", name,
-                            ":latest")
-             : absl::StrCat("registry.test/app:", release.container);
-}
 
 std::string LabelsOf(const Project& project, const std::string& name,
                      int number) {
@@ -149,6 +142,8 @@ std::string YamlOfMounts(const std::string& name, const Release& r,
   add(Storage::kTwoVolumes, "-main-log", "/log", "");
   add(Storage::kVolumePerReplica, "", "/data",
       "name: '{{.Service.Name}}-{{.Task.Slot}}'");
+  mounts.Add(r.storage == Storage::kSharedPath, "'/mnt/shared/api:/data'");
+  mounts.Add(r.reads_db, "'db-rows:/rows:ro'");
   mounts.Add(r.has_upload, "'./", name, ".conf:/app.conf",
              r.upload_is_writable ? "'" : ":ro'");
   return mounts.text;
@@ -166,8 +161,9 @@ std::string YamlOfService(const Project& project, const State& file,
            LabelsOf(project, name, service.release), "}, deploy: {",
            YamlOfDeploy(name, r, service.replicas), "}, volumes: [",
            YamlOfMounts(name, r, volumes), "]");
-  keys.Add(name == kScheduled, "command: [/bin/sh, -c, sleep 3], ",
-           "x-schedule: {cron: '* * * * *', timezone: UTC}");
+  keys.Add(name == kScheduled, "command: [/bin/sh, -c, sleep ",
+           r.reads_db ? 40 : 3,
+           "], x-schedule: {cron: '* * * * *', timezone: UTC}");
   keys.Add(!r.restart.empty(), "restart: ", r.restart);
   keys.Add(r.memory_mb != 0, "mem_limit: ", r.memory_mb, "m");
   keys.Add(r.ignores_stop, "stop_grace_period: 3s");
@@ -208,12 +204,24 @@ std::string YamlOfProject(const Project& project, const State& file) {
     if (project.ReleaseOf(service).has_file_secret)
       absl::StrAppend(&secrets, ", ", name, ": {file: ", name, ".conf}");
   }
+  volumes.Add(file.contains(kScheduled) &&
+                  project.ReleaseOf(file.at(kScheduled)).reads_db &&
+                  !absl::StrContains(volumes.text, "db-rows"),
+              "db-rows: {}");
   return absl::StrCat("# Edit ", project.comment,
                       "\nsecrets: {key: {external: true}", secrets,
                       "}\nvolumes: {", volumes.text, "}\nservices:", services);
 }
 
 }  // namespace
+
+std::string ImageOf(const Project& project, const std::string& name,
+                    const Release& release) {
+  return release.moves_tag
+             ? absl::StrCat("registry.test/", project.name, "-", name,
+                            ":latest")
+             : absl::StrCat("registry.test/app:", release.container);
+}
 
 std::string WriteFile(Stack& stack, Project& project, const State& file) {
   const int migration =
@@ -228,7 +236,7 @@ std::string WriteFile(Stack& stack, Project& project, const State& file) {
     image.volumes.assign(release.storage == Storage::kImageVolume ? 1 : 0,
                          "/data");
     stack.mesos.files[project.IdOf(name) + ".conf"] =
-        absl::StrCat(release.container);
+        absl::StrCat(release.upload);
   }
   const std::string path =
       "/" + project.name + (project.is_group ? ".json" : "/compose.yaml");

@@ -14,6 +14,10 @@ namespace quorate::sim::stack::model {
 // JSON. Returns its path.
 std::string WriteFile(Stack& stack, Project& project, const State& file);
 
+// For a release that is not built.
+std::string ImageOf(const Project& project, const std::string& name,
+                    const Release& release);
+
 }  // namespace quorate::sim::stack::model
 
 #endif  // QUORATE_SIM_USER_MODEL_FILES_H_

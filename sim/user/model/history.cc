@@ -134,14 +134,14 @@ void CheckPermitted(Model& m, const Project& project, const std::string& name,
     m.checks.Always(
         "each revision comes from a command",
         each.definition.release == 0 ||
-            project.MayHave([&](const std::string& id, const Service& asked) {
+            project.HasLately([&](const std::string& id, const Service& asked) {
               return id == name && asked.release == each.definition.release;
             }),
         both);
   }
   const bool may_be_deleted = std::ranges::any_of(
-      project.possible,
-      [&](const State& each) { return !each.contains(name); });
+      project.RecentStates(),
+      [&](const State* each) { return !each->contains(name); });
   if (may_be_deleted || history.may_name_version || !before.Has(name)) return;
   const RevisionStack& earlier = before.services.at(name).stack;
   const auto [kept, left] = std::ranges::mismatch(
@@ -193,8 +193,8 @@ void CheckOutcomes(Model& m, const Project& project, const Rules& shown,
 }
 
 // A service's definition also depends on other services, and on its count.
-bool MayDifferBesideRelease(const Project& project, const State& file,
-                            const std::string& name) {
+bool MayDifferBesideRelease(const Project& project, const Rules& rules,
+                            const State& file, const std::string& name) {
   const State& state = project.state;
   const Release& release = project.ReleaseOf(file.at(name));
   const auto has_check = [&](const State& each) {
@@ -206,7 +206,7 @@ bool MayDifferBesideRelease(const Project& project, const State& file,
   // So does the rollback of a service to the time before a migration.
   bool has_other_migration =
       state.contains(kMigration) != file.contains(kMigration);
-  for (const auto& [number, version] : project.history.rules.versions) {
+  for (const auto& [number, version] : rules.versions) {
     const auto own = version.stacks.find(name);
     has_other_migration |=
         own != version.stacks.end() && !own->second.empty() &&
@@ -219,9 +219,7 @@ bool MayDifferBesideRelease(const Project& project, const State& file,
         then != 0 &&
         project.releases.at(then).has_health_check != has_check(file);
   }
-  // The API has yet to show a service that the last command has added.
-  if (!project.history.rules.services.contains(name)) return true;
-  const specification::Service& known = project.history.rules.services.at(name);
+  const specification::Service& known = rules.services.at(name);
   return project.labelled_pods.contains(name) || release.is_built ||
          release.moves_tag ||
          (release.needs_db == "healthy" && has_other_check) ||
@@ -268,7 +266,7 @@ bool PredictFile(const Project& project, const State& file, Rules& rules) {
     const specification::Revision& present = rules.services.at(name).revision();
     if (project.is_group) entry.replicas = present.replicas;
     if (present.definition.release != service.release) continue;
-    if (MayDifferBesideRelease(project, file, name)) return false;
+    if (MayDifferBesideRelease(project, rules, file, name)) return false;
     entry.definition = present.definition;
   }
   rules.Deploy(entries);
@@ -283,32 +281,14 @@ bool IsRestorable(const Project& project, const Rules& rules) {
   });
 }
 
-void AllowRollback(Project& project) {
-  const KnownHistory& history = project.history;
-  const auto allow = [&](const std::string& name, const RevisionStack& stack) {
-    for (const specification::Revision& each : stack) {
-      if (each.definition.release == 0) continue;
-      State state = project.state;
-      state[name] = {each.definition.release, Service::kAnyCount};
-      project.possible.insert(std::move(state));
-    }
-  };
-  for (const auto& [name, service] : history.rules.services)
-    allow(name, service.stack);
-  for (const auto& [number, version] : history.rules.versions) {
-    State state = project.state;
-    std::erase_if(state, [&stacks = version.stacks](const auto& each) {
-      return !stacks.contains(each.first);
-    });
-    project.possible.insert(std::move(state));
-    for (const auto& [name, stack] : version.stacks) {
-      if (history.may_name_version) allow(name, stack);
-    }
-  }
-  project.may_mix = true;
+void Predict(Model& m, Project& project, const Request& request) {
+  std::optional<Rules>& rules = project.history.predicted;
+  if (rules && !(HaveAllSucceeded(m, project) && request.predict(*rules)))
+    rules.reset();
 }
 
-bool ReadHistory(Model& m, Project& project, const State& shown) {
+bool ReadHistory(Model& m, Project& project) {
+  const State& shown = project.state;
   const json::Value apps =
       m.Ask("/v2/quorate/revisions/" + project.name + "?embed=labels")["apps"];
   const json::Value records =
@@ -326,7 +306,7 @@ bool ReadHistory(Model& m, Project& project, const State& shown) {
                   DescribeHistory(project, rules));
   if (m.stack.world.failure()) return false;
   CheckOutcomes(m, project, rules, had_worked);
-  if (history.predicted) {
+  if (history.predicted && HaveAllSucceeded(m, project)) {
     const std::string found = DescribeHistory(project, rules);
     const std::string expected = DescribeHistory(project, *history.predicted);
     m.checks.Always("a history is as the specification predicts",

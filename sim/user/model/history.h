@@ -1,9 +1,10 @@
 // Holds Marathon's history of a project to sim/user/specification.
 //
-// A command that runs alone and succeeds has one right result, which the
-// specification predicts. After a failure, a lost answer or overlapping
-// commands, the rules permit several. The model then asks which of them it was,
-// checks that it is permitted, and predicts from there.
+// While each deployment succeeds before the next commit, a history has one
+// right form, which the specification predicts from the commands in the order
+// of their commits. After a failure or overlapping deployments, the rules
+// permit several. The model then asks which of them it was, checks that it is
+// permitted, and predicts from there.
 
 #ifndef QUORATE_SIM_USER_MODEL_HISTORY_H_
 #define QUORATE_SIM_USER_MODEL_HISTORY_H_
@@ -24,12 +25,11 @@ bool PredictFile(const Project& project, const State& file,
 // Whether Marathon still has the definitions that `rules` would restore.
 bool IsRestorable(const Project& project, const specification::Project& rules);
 
-// Adds the states to which a rollback may lead after the open commands.
-void AllowRollback(Project& project);
+// Applies the request to the prediction. Its commit is not listed yet.
+void Predict(Model& m, Project& project, const Request& request);
 
-// For a project at rest whose services are `shown`. Returns false if Marathon
-// does not answer.
-bool ReadHistory(Model& m, Project& project, const State& shown);
+// For a project at rest. Returns false if Marathon does not answer.
+bool ReadHistory(Model& m, Project& project);
 
 // For a calm cluster whose hosts show the model.
 void AwaitLateSuccesses(Model& m, Project& project);

@@ -9,6 +9,7 @@
 #include "core/protocol/client/causes.h"
 #include "sim/cluster/agent_disks.h"
 #include "sim/cluster/stack/kiosk.h"
+#include "sim/user/model/causes.h"
 #include "sim/user/model/phases.h"
 #include "sim/user/model/steps.h"
 
@@ -22,25 +23,16 @@ void CheckEmpty(Model& m, const Host& host, const char* occasion) {
                     process.instance->ToString());
 }
 
-// Returns what may hold up the moves. `host` is null for any hosts.
-Facts PermitMoves(Model& m, const Host* host, bool is_gentle) {
-  Facts facts =
-      FactsOfAll(m) | If(m.stack.faults.lasting().has_value(), kNeedsLost);
-  // The administrator may have scheduled the first host's maintenance.
-  facts |=
-      If(host == m.stack.product.cluster.agents().front() && !m.entries.empty(),
-         kInUse);
-  if (!m.is_authorized()) return facts;
-  // The volume of a replica that was scaled away keeps others off its host.
-  for (const auto& [name, volume] : m.data.volumes)
-    facts |= If(volume.replica > 1, kNoRoom);
-
+// `host` is null for any hosts. Returns whether nothing holds up the moves.
+bool PermitMoves(Model& m, const Host* host, bool is_gentle) {
+  const bool is_free =
+      !IsExplained(m, CommandLine(m, "drain"), {client::kUnfinishedCode},
+                   m.now()) &&
+      std::ranges::all_of(
+          m.projects, [&](const Project& each) { return IsSound(m, each); });
+  if (!m.is_authorized()) return is_free;
   for (Project& project : m.projects) {
-    facts |= If(project.MayHave([&](const std::string&, const Service& each) {
-      return project.ReleaseOf(each).needs_own_host() && each.replicas > 1;
-    }),
-                kNoRoom);
-    if (is_gentle && facts == 0 && m.checks.is_calm())
+    if (is_gentle && is_free)
       m.traffic.Plan(project, project.state, /*is_move=*/true);
     project.steady.clear();
     // Replicas with volumes stay down while their host is drained.
@@ -49,9 +41,9 @@ Facts PermitMoves(Model& m, const Host* host, bool is_gentle) {
                         is_gentle && host == nullptr ? 2 : 1000,
                         /*is_planned=*/true);
   }
-  for (const Project& project : m.projects)
-    facts |= If(!project.written_uploads.empty(), kLosesData);
-  return facts;
+  return is_free && std::ranges::all_of(m.projects, [](const Project& each) {
+           return each.written_uploads.empty();
+         });
 }
 
 // A process on the host crashes a few times, and works again.
@@ -91,7 +83,7 @@ const Instance* StartRun(Model& m, const Host& host) {
   m.stack.mesos.Run("deploy /errand.json");
   const auto runs = [&] { return m.stack.instances.Running(name); };
   m.stack.world.RunUntil([&] { return !runs().empty(); }, 3s);
-  m.Obstruct(0, [&m, name] { m.stack.mesos.Run("delete job:" + name); });
+  m.AtCheckpoint([&m, name] { m.stack.mesos.Run("delete job:" + name); });
   return runs().empty() ? nullptr : runs()[0];
 }
 
@@ -103,7 +95,7 @@ void CheckEndOfRun(Model& m, const Instance& run) {
 }
 
 // The user cancels a drain that goes on, or awaits its end.
-void FollowDrain(Model& m, const Host& host, io::Instant began, Facts facts,
+void FollowDrain(Model& m, const Host& host, io::Instant began, bool is_free,
                  bool is_impatient, bool is_at_once) {
   const std::string report = "/maintenance/drains?agent_id=" + host.ip();
   const json::Value operations = m.AskMaster(report)["operations"];
@@ -114,13 +106,12 @@ void FollowDrain(Model& m, const Host& host, io::Instant began, Facts facts,
     const std::string id(each["id"].AsString());
     if (is_impatient && m.Chance(75)) {
       // The user's own deactivation outlasts the drain.
-      if (m.Succeeds("operations cancel " + id, facts | kMissing) &&
-          !is_at_once)
+      if (m.Succeeds("operations cancel " + id) && !is_at_once)
         m.checks.Always("a cancelled drain leaves its host active",
                         m.AskMaster(report)["agents"][0]["state"].AsString(
                             "ACTIVE") == "ACTIVE",
                         id);
-    } else if (facts == 0 && m.checks.is_calm()) {
+    } else if (is_free && m.checks.is_calm()) {
       const Exit followed = m.stack.mesos.Run("operations follow " + id);
       if (followed.status.ok()) CheckEmpty(m, host, "a drain has ended");
       m.checks.WhenCalm(
@@ -134,7 +125,7 @@ void FollowDrain(Model& m, const Host& host, io::Instant began, Facts facts,
 
 // The host stays drained until the next checkpoint, unless the user cancels.
 bool Drain(Model& m) {
-  if ((m.Obstructions() & kDrained) != 0) return false;
+  if (m.IsObstructed({Condition::kDrain})) return false;
   const AgentNode& host = m.AnyHost();
   const bool is_at_once = m.Has("now", 25);
   const bool is_quiet = !is_at_once && m.is_authorized() &&
@@ -142,33 +133,32 @@ bool Drain(Model& m) {
   if (is_quiet && m.HasVariant("shaken", 50)) ShakeProcess(m, host);
   const Instance* const run =
       is_quiet && m.HasVariant("run", 50) ? StartRun(m, host) : nullptr;
-  const Facts facts = PermitMoves(m, &host, !is_at_once);
+  const bool is_free = PermitMoves(m, &host, !is_at_once);
   if (m.is_authorized())
-    m.Obstruct(kDrained, [&m, &host] {
+    m.Obstruct(Condition::kDrain, [&m, &host] {
       // A drain with --now must first have stopped all tasks.
       m.checks.Await("a drained host can be reactivated", 2min, [&] {
-        const Exit exit = m.Run("drain --reactivate " + host.ip(), kMissing);
+        const Exit exit = m.Run("drain --reactivate " + host.ip());
         return exit.codes.contains(client::kDrainingCode) ? exit.message : "";
       });
     });
-  if (is_at_once) m.Run("drain --deactivate " + host.ip(), facts);
+  if (is_at_once) m.Run("drain --deactivate " + host.ip());
   const bool is_impatient = m.Knob("interrupt-drain") != 0 && m.Chance(50);
   const std::string flags =
       is_at_once
           ? " --now"
           : absl::StrCat(is_impatient ? " --wait=100ms" : " --wait=60secs",
                          m.Chance(40) ? " --move_volumes" : "");
-  const Exit exit = m.Run("drain " + host.ip() + flags, facts);
+  const Exit exit = m.Run("drain " + host.ip() + flags);
   if (run != nullptr) CheckEndOfRun(m, *run);
   if (exit.status.ok()) CheckEmpty(m, host, "a drain exits with 0");
-  FollowDrain(m, host, exit.began, facts, is_impatient, is_at_once);
+  FollowDrain(m, host, exit.began, is_free, is_impatient, is_at_once);
   return true;
 }
 
 bool Rebalance(Model& m) {
   const Project& project = m.AnyProject();
-  RunRebalance(m, "rebalance /" + project.name,
-               If(project.possible.contains({}), kMissing));
+  RunRebalance(m, "rebalance /" + project.name);
   return true;
 }
 
@@ -179,7 +169,7 @@ bool ShutDown(Model& m) {
   m.Note(host.name() + " shuts down");
   const io::Instant began = m.now();
   PermitMoves(m, &host, /*is_gentle=*/true);
-  for (Project& project : m.projects) project.hindrances |= kDrained;
+  m.evidence.Note(Condition::kDrain);
   host.process()->Later(0s, "SIGPWR",
                         [&host] { host.role()->PrepareForPowerOff(); });
   const bool has_ended =
@@ -229,8 +219,8 @@ void GiveUpData(Model& m, Host& host) {
 void ReplaceLostVolumes(Model& m) {
   m.stack.world.RunFor(15s);  // Marathon reads the list of agents.
   for (const Project& project : m.projects)
-    m.Run("volume cancel /" + project.name, kMissing);
-  m.Run("volume restore --lost", FactsOfAll(m) | kNeedsLost | kNoRoom);
+    m.Run("volume cancel /" + project.name);
+  m.Run("volume restore --lost");
   m.checks.Await("a lost volume can be given up", 15min, [&]() -> std::string {
     std::string left;
     const json::Value all = m.Ask("/v2/quorate/volumes");
@@ -241,7 +231,7 @@ void ReplaceLostVolumes(Model& m) {
       if (m.data.volumes.contains(left))
         m.data.volumes.at(left).is_scheduled = false;
       DoubtEntry(m, left);
-      m.Run("volume delete --force " + left, FactsOfAll(m) | kNeedsLost);
+      m.Run("volume delete --force " + left);
     }
     return left;
   });
@@ -265,12 +255,12 @@ bool HasChangedUpload(Model& m, const Host& host) {
 // the command has ended.
 bool ReplaceHost(Model& m, bool is_dead) {
   AgentNode& host = m.AnyHost();
-  if ((m.Obstructions() & kDrained) != 0 || !m.is_authorized() ||
+  if (m.IsObstructed({Condition::kDrain}) || !m.is_authorized() ||
       m.stack.product.hosts.Beside(host).size() > 1 ||
       (is_dead && m.projects.back().is_group))
     return false;
   const bool has_changed_file = m.checks.is_calm() && HasChangedUpload(m, host);
-  const Facts facts = PermitMoves(m, &host, /*is_gentle=*/true);
+  PermitMoves(m, &host, /*is_gentle=*/true);
   const std::string id = host.id();
   const bool has_data = std::ranges::any_of(m.data.volumes, [&](auto& each) {
     return !each.second.writer->ended && each.second.writer->host == &host;
@@ -283,11 +273,10 @@ bool ReplaceHost(Model& m, bool is_dead) {
     if (is_dead) GiveUpData(m, host);
     Exchange(m, host);
   };
-  m.Obstruct(kDrained, [&m, &host, id, is_exchanged, is_dead] {
+  m.Obstruct(Condition::kDrain, [&m, &host, id, is_exchanged, is_dead] {
     m.checks.Await(
         "a host is active again, or a new one has joined", 5min, [&] {
-          if (!*is_exchanged)
-            m.Run("drain --reactivate " + host.ip(), kMissing);
+          if (!*is_exchanged) m.Run("drain --reactivate " + host.ip());
           const json::Value agent = m.AskMaster(
               "/maintenance/drains?agent_id=" + host.ip())["agents"][size_t{0}];
           return agent["state"].AsString() == "ACTIVE" &&
@@ -304,22 +293,20 @@ bool ReplaceHost(Model& m, bool is_dead) {
     m.Note(host.name() + " dies with its disk");
     m.dead_hosts.insert(host.ip());
     m.stack.faults.PowerOff(host, 10min);
-    m.Run("drain --mark_gone --now --leave_volumes " + host.ip(), facts);
+    m.Run("drain --mark_gone --now --leave_volumes " + host.ip());
     return true;
   }
   if (has_changed_file) {
     const io::Instant began = m.now();
-    const bool retires = m.Succeeds("drain --mark_gone " + host.ip(), facts);
+    const bool retires = m.Succeeds("drain --mark_gone " + host.ip());
     m.checks.WhenCalm("no host is retired with a changed file", began, !retires,
                       host.name());
     return true;
   }
-  if (has_data && (facts & kTransfer) == 0)
-    m.checks.Always(
-        "no host is retired with the only copy of a volume",
-        !m.Succeeds("drain --mark_gone " + host.ip(), facts | kLosesData),
-        host.name());
-  m.Run("drain --mark_gone --move_volumes " + host.ip(), facts);
+  if (has_data && m.checks.is_calm() && !m.evidence.Now({Condition::kTransfer}))
+    m.checks.Always("no host is retired with the only copy of a volume",
+                    !m.Succeeds("drain --mark_gone " + host.ip()), host.name());
+  m.Run("drain --mark_gone --move_volumes " + host.ip());
   return true;
 }
 
@@ -340,10 +327,11 @@ bool RestartALeader(Model& m) {
 
 }  // namespace
 
-void RunRebalance(Model& m, const std::string& line, Facts facts) {
-  facts |= PermitMoves(m, nullptr, /*is_gentle=*/true);
-  if (m.Succeeds(line, facts) || !m.is_authorized()) return;
-  m.Obstruct(kDrained, [&m] { m.Ask("/v2/quorate/rebalance", "DELETE"); });
+void RunRebalance(Model& m, const std::string& line) {
+  PermitMoves(m, nullptr, /*is_gentle=*/true);
+  if (m.Succeeds(line) || !m.is_authorized()) return;
+  m.Obstruct(Condition::kDrain,
+             [&m] { m.Ask("/v2/quorate/rebalance", "DELETE"); });
 }
 
 std::vector<Step> HostSteps() {

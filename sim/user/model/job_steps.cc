@@ -14,7 +14,7 @@ std::string AnyJobName(Model& m) { return m.AnyProject().name + "-report"; }
 void DefineJob(Model& m, Job& job, int release, const std::string& line) {
   const bool was_known = job.releases.size() == 1;
   if (m.is_authorized()) job.releases.insert(release);
-  if (!m.Succeeds(line, FactsOfJobs(m) | If(!was_known, kMissing))) return;
+  if (!m.Succeeds(line)) return;
   // A request that has failed may still overtake a later one.
   if (was_known) job.releases = {release};
   job.changed = m.now();
@@ -47,8 +47,7 @@ bool RunJobByHand(Model& m) {
   const Job& job = m.jobs[name];
   if (job.releases.contains(0)) return false;
   const io::Instant began = m.now();
-  const Exit exit = m.Run("run " + name + (m.overlaps() ? " --detach" : ""),
-                          FactsOfJobs(m) | kInUse);
+  const Exit exit = m.Run("run " + name + (m.overlaps() ? " --detach" : ""));
   if (exit.status.ok() && !m.overlaps())
     m.checks.Always("after exit status 0, a job has run",
                     job.last_run >= began - 5s, name);
@@ -68,7 +67,7 @@ bool AbandonRun(Model& m) {
   m.Ask(kApp, "PUT",
         R"({"cmd": "true", "instances": 0, )"
         R"("labels": {"QUORATE_ONE_OFF": "true"}})");
-  m.Obstruct(0, [&m] {
+  m.AtCheckpoint([&m] {
     m.checks.Await("an abandoned one-off app is deleted", 150s,
                    [&m] { return m.Ask(kApp).is_null() ? "" : kApp; });
   });

@@ -106,16 +106,13 @@ void AwaitReportOfOriginal(Model& m) {
   m.Run("balancer --floating-address=none");
 }
 
-void MayMoveVolume(Model& m, Facts facts) {
+void MayMoveVolume(Model& m) {
   Volume* const volume = m.AnyVolume([](const Volume& each) {
     return each.replica == 0 && !each.is_persistent;
   });
   if (volume != nullptr && m.Chance(50)) {
     m.Disturb(volume->app);
-    m.Run(
-        "volume move " + volume->name,
-        facts | If(m.stack.faults.lasting().has_value(), kNeedsLost) |
-            If(!m.ProjectOf(volume->app).written_uploads.empty(), kLosesData));
+    m.Run("volume move " + volume->name);
   }
 }
 
@@ -132,7 +129,7 @@ bool RestoreCluster(Model& m) {
                               m.HasVariant("floating address", 30) &&
                               SetFloatingAddress(m);
   const auto parts = ReadBackup(m, cli::RestoreKind::kAgentsAlive);
-  MayMoveVolume(m, moment.facts);
+  MayMoveVolume(m);
   ReleaseLastingFault(m);
   const bool had_faults = m.stack.faults.active();
   m.stack.faults.End();
@@ -349,7 +346,7 @@ bool MoveMasterHost(Model& m) {
   if (is_recorded) Readdress(m, production, /*is_copy=*/false);
   UseHost(m, production, is_recorded && old_changes == 0 ? m.Draw(0, 1) : 1);
   m.has_former_server = true;
-  m.Obstruct(0, [&m, &old, production, old_changes] {
+  m.AtCheckpoint([&m, &old, production, old_changes] {
     Recover(m);
     if (old_changes > 0) {
       old.Connect(false);
@@ -498,21 +495,29 @@ bool MayGoBack(Model& m) {
   // A persistent volume that is newer than the backup needs `mesos migrate`,
   // which the terminal lacks.
   return !m.projects.back().is_group ||
-         (FactsOf(m, m.projects.back()) & kTransfer) == 0;
+         (m.checks.is_calm() && !m.evidence.Now({Condition::kTransfer},
+                                                m.projects.back().IdOf(""))) ||
+         !m.has_transfers;
 }
 
-Moment MomentOf(Model& m) { return {FactsOfAll(m), m.followed.releases}; }
+Moment MomentOf(Model& m) {
+  const auto is_sound = [&](const Project& each) { return IsSound(m, each); };
+  return {
+      std::ranges::all_of(m.projects, is_sound) && !m.followed.unsettled_since,
+      m.followed.releases};
+}
 
 void GoBackTo(Model& m, const Moment& moment) {
   // Chronos knows no run that has started since.
   m.stack.product.cluster.checks().one_writer().subject_of = nullptr;
   for (Project& project : m.projects) {
-    if (moment.facts != 0) m.Disturb(project);
+    if (!moment.is_sound) m.Disturb(project);
   }
   for (const auto& [number, former] : moment.commits) {
     Followed::Release& release = m.followed.releases.at(number);
     release.requests += release.migrations.size() - former.migrations.size();
   }
+  m.commits.AllowReturn();
   m.shown_events.clear();
   m.snapshots.clear();
   m.awaits_volume_lists = true;

@@ -69,8 +69,7 @@ bool TryFile(Model& m) {
   Project& project = m.AnyProject();
   if (project.is_group) return false;
   const Trial& trial = kTrials[m.random().Below(std::size(kTrials))];
-  const Facts facts = FactsOf(m, project) |
-                      If(m.stack.faults.lasting().has_value(), kNeedsLost);
+  const bool is_sound = IsSound(m, project) && !m.stack.faults.lasting();
   const std::string path = WriteFile(m.stack, project, EditedFile(m, project));
   m.Note(absl::StrCat("the file also has {", trial.keys, "} and {",
                       trial.other_keys, "}"));
@@ -84,13 +83,13 @@ bool TryFile(Model& m) {
       trial.verdict == Trial::kRefused
           ? m.OneOf<const char*>({" --dry-run", "", " --force"})
           : " --dry-run";
-  const Exit exit = m.Run(
-      absl::StrCat("deploy --remove-orphans --replace-volumes ", path, flag),
-      facts | If(is_mistake, kMistake));
+  const std::string line =
+      absl::StrCat("deploy --remove-orphans --replace-volumes ", path, flag);
+  const Exit exit = is_mistake ? m.Try(line) : m.Run(line);
   if (trial.verdict == Trial::kRefused)
     m.checks.Always("a mistake in a file is refused", !exit.status.ok(),
                     exit.output);
-  if (facts == 0 && m.is_authorized() &&
+  if (is_sound && m.is_authorized() &&
       (trial.verdict != Trial::kRefusedByHosts || m.Knob("master-hosts") != 0))
     m.checks.WhenCalm("the answer to a file names its consequence", exit.began,
                       exit.status.ok() != is_mistake &&

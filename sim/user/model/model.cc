@@ -4,9 +4,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "core/protocol/client/causes.h"
-#include "sim/user/model/observation.h"
+#include "sim/user/model/causes.h"
+#include "sim/user/model/laws.h"
 
 namespace quorate::sim::stack::model {
 namespace {
@@ -42,7 +41,7 @@ Model::Model(Stack& cluster)
       data(cluster, checks),
       traffic(cluster, checks, programs, projects),
       client(cluster.world, cluster.product.cluster.network(), kClientNumber),
-      random_(cluster.world.NewRandom("model set-up")),
+      turn_{cluster.world.NewRandom("model set-up")},
       step_(cluster.world, "user") {
   stack.faults.on_fault = std::bind_front(&Model::OnFault, this);
   stack.mesos.login = LoginOf(kAdministrator);
@@ -54,6 +53,8 @@ Model::Model(Stack& cluster)
   projects.back().is_group = stack.plan.at("steps-group") != 0;
   if (projects.back().is_group)
     projects.back().pods = {OneOf<std::string>({"api", "db", "web"})};
+  projects.front().has_shared_path =
+      !projects.front().is_group && HasProgramsThat("share a path", 25);
 }
 
 Model::~Model() {
@@ -61,23 +62,37 @@ Model::~Model() {
 }
 
 void Model::BeginStep(std::unique_ptr<io::Random> random, bool is_careful) {
-  random_ = std::move(random);
   traffic.EndPlans();
-  step_began_ = now();
-  is_careful_ = is_careful;
-  overlaps_ = Chance(std::max(Knob("steps-overlap"), 25 * Knob("detach"))) &&
-              !is_careful;
-  is_authorized_ = !Chance(Knob("steps-stranger")) || is_careful;
+  turn_ = {std::move(random), now(), is_careful};
+  turn_.overlaps =
+      Chance(std::max(Knob("steps-overlap"), 25 * Knob("detach"))) &&
+      !is_careful;
+  turn_.is_authorized = !Chance(Knob("steps-stranger")) || is_careful;
+}
+
+void Model::Interject(const std::function<void()>& steps) {
+  Note("a second user begins");
+  Turn first = std::move(turn_);
+  awaited_command_.clear();
+  clients.EndDeployment(/*has_succeeded=*/false);
+  has_second_user_ = true;
+  steps();
+  has_second_user_ = false;
+  evidence.Note(Condition::kOtherWork);
+  turn_ = std::move(first);
+  turn_.overlaps = true;
+  Note("the second user is done");
 }
 
 int Model::Draw(int least, int most) {
-  return least + static_cast<int>(random_->Below(most - least + 1));
+  return least + static_cast<int>(turn_.random->Below(most - least + 1));
 }
 
 // Each attribute has its own stream, so a new one changes no other choice.
 bool Model::Has(const std::string& attribute, int percent) {
   return stack.plan.at("steps-attributes") != 0 &&
-         random_->Split(attribute)->Below(100) < static_cast<uint64_t>(percent);
+         turn_.random->Split(attribute)->Below(100) <
+             static_cast<uint64_t>(percent);
 }
 
 Node& Model::AnyProgram() {
@@ -125,12 +140,13 @@ Volume* Model::AnyVolume(const std::function<bool(const Volume&)>& fits) {
     // Only their service ties two volumes together.
     const Project& project = ProjectOf(name);
     const auto lacks_both = [&,
-                             service = NameOf(volume.app)](const State& state) {
-      return !state.contains(service) ||
-             project.ReleaseOf(state.at(service)).storage !=
+                             service = NameOf(volume.app)](const State* state) {
+      return !state->contains(service) ||
+             project.ReleaseOf(state->at(service)).storage !=
                  Storage::kTwoVolumes;
     };
-    if (volume.has_log && std::ranges::any_of(project.possible, lacks_both))
+    if (volume.has_log &&
+        std::ranges::any_of(project.RecentStates(), lacks_both))
       continue;
     if (fits == nullptr || fits(volume)) all.push_back(&volume);
   }
@@ -152,64 +168,37 @@ void Model::Note(const std::string& line) {
   stack.transcript.Add(line);
 }
 
-Exit Model::Run(const std::string& line, Facts facts,
-                const std::string& input) {
-  step_.Begin(
-      absl::StrCat("mesos ", line, is_authorized_ ? "" : ", without rights"));
-  // A user without rights is not told what exists.
-  facts |= Obstructions() | If(!is_authorized_, kNoRights | kMissing);
-  for (const char* word : {"volume", "drain", "replace"})
-    has_transfers |= line.starts_with(word);
-  RunOptions options = {.user = is_authorized_ ? kAdministrator : kStranger,
-                        .input = input};
-  // Where the work may wait, the user soon goes on to the next step.
-  if (is_short() && !is_careful_ &&
-      ((facts & kBlocking) != 0 || !checks.is_calm()))
-    options.interrupt_after = Has("waits", 30) ? 50s : 15s;
-  ambush.Prepare(line.starts_with("drain"));
-  const Exit exit = stack.mesos.Run(line, options);
-  step_.Begin(absl::StrCat(
-      "exit ", exit.code, ": ",
-      exit.message.substr(0, std::min<size_t>(exit.message.find('\n'), 160))));
-  const Cause cause = CauseOf(exit);
-  facts |= If(!checks.IsCalmSince(exit.began), kFault) |
-           If(checks.HasFaultAt(""), kServerFault);
-  // A name without a slash may also be a job's.
-  facts |= If(exit.codes.contains(quorate::client::kUnavailableCode),
-              FactsOfJobs(*this));
-  facts = FactsOfObject(*this, cause, facts);
-  // The masters do not know the name of an agent that is unreachable.
-  for (const AgentNode* agent : stack.product.cluster.agents()) {
-    if (absl::StrContains(line, agent->ip()) &&
-        exit.codes.contains(quorate::client::kNotFoundCode))
-      facts |= If((FactsOfObject(*this, {.host = agent->ip()}, facts) &
-                   (kFault | kNeedsLost)) != 0,
-                  kMissing);
-  }
-  last_output = exit.output;
-  was_refused = !exit.status.ok() && cause.is_refusal;
+Exit Model::Run(const std::string& line, const std::string& input) {
+  return Remember(RunUnderLaws(*this, line, input, /*is_mistake=*/false));
+}
 
-  if (was_refused && absl::StrContains(line, " --force"))
-    checks.Always("a refusal asks for no flag that was given",
-                  !absl::StrContains(exit.message, "add --force"), exit.command,
-                  ": ", exit.message);
-  if (was_refused)
-    checks.Always("a refusal does not advise its own command",
-                  !absl::StrContains(exit.message, "'mesos " + line + "'"),
-                  exit.message);
-  if (!is_authorized_)
-    checks.Always("a user without rights is refused", !exit.status.ok(),
-                  exit.command, ": ", exit.output);
-  checks.Always("a command succeeds, or states a true cause",
-                exit.status.ok() || (cause.any_of & facts) != 0, exit.command,
-                ": ", exit.message, "\nthe codes are [",
-                absl::StrJoin(exit.codes, " "), "], and the facts ",
-                NamesOf(facts));
+Exit Model::Try(const std::string& line, const std::string& input) {
+  return Remember(RunUnderLaws(*this, line, input, /*is_mistake=*/true));
+}
+
+Exit Model::Remember(Exit exit) {
+  last_output = exit.output;
+  was_refused = IsRefusal(exit);
   return exit;
 }
 
-bool Model::Completes(const std::string& line, Facts facts) {
-  return Succeeds(line + (overlaps_ ? " --detach" : ""), facts) && !overlaps_;
+bool Model::Completes(const std::string& line) {
+  return Succeeds(line + (overlaps() ? " --detach" : "")) && !overlaps();
+}
+
+Exit Model::Type(const std::string& line, RunOptions options) {
+  step_.Begin(
+      absl::StrCat("mesos ", line, is_authorized() ? "" : ", without rights"));
+  for (const char* word : {"volume", "drain", "replace"})
+    has_transfers |= line.starts_with(word);
+  options.user = is_authorized() ? kAdministrator : kStranger;
+  if (!has_second_user_ && !is_careful()) awaited_command_ = line;
+  const Exit exit = stack.mesos.Run(line, options);
+  awaited_command_.clear();
+  step_.Begin(absl::StrCat(
+      "exit ", exit.code, ": ",
+      exit.message.substr(0, std::min<size_t>(exit.message.find('\n'), 160))));
+  return exit;
 }
 
 json::Value Model::Ask(const std::string& target, const std::string& method,
@@ -297,7 +286,7 @@ void Model::OnFault(const Host* node, FaultInjector::Report::Effect effect) {
       std::ranges::none_of(product.nodes, is_near);
   checks.OnFault(hits_server ? "" : place,
                  is_restarting_ || ambush.is_striking());
-  has_master_failed |= hits_master && !(is_restarting_ && is_careful_);
+  has_master_failed |= hits_master && !(is_restarting_ && is_careful());
   const auto is_among = [&](const auto& nodes) {
     return std::ranges::count(nodes, node) > 0;
   };
@@ -326,18 +315,28 @@ void Model::OnFault(const Host* node, FaultInjector::Report::Effect effect) {
   }
 }
 
-void Model::Obstruct(Facts facts, std::function<void()> repair) {
-  repairs.emplace_back(facts, std::move(repair));
-  if (facts == 0) return;
+void Model::Obstruct(Condition obstacle, std::function<void()> repair) {
+  repairs.emplace_back(obstacle, std::move(repair));
   obstructed_at = now();
   // A replacement may now be unable to start.
   traffic.ForgetLosses();
 }
 
-Facts Model::Obstructions() const {
-  Facts all = 0;
-  for (const auto& [facts, repair] : repairs) all |= facts;
-  return all;
+void Model::AtCheckpoint(std::function<void()> work) {
+  repairs.emplace_back(std::nullopt, std::move(work));
+}
+
+bool Model::IsObstructed(std::initializer_list<Condition> any_of) const {
+  return std::ranges::any_of(repairs, [&](const auto& each) {
+    return each.first &&
+           (std::empty(any_of) || std::ranges::count(any_of, *each.first) > 0);
+  });
+}
+
+// A checkpoint relies on its calm, and a first user on the running world.
+bool Model::MayCutPower() const {
+  return checks.is_calm() && !stack.faults.lasting() && !is_careful() &&
+         !has_second_user_;
 }
 
 }  // namespace quorate::sim::stack::model

@@ -1,19 +1,18 @@
 // One model of what the user has asked for and has been told. Steps (steps.h)
-// change it, and the same promises hold for all of its objects:
+// change it, and the same invariants hold for all of its objects:
 //
 // 1. A process starts or ends only for a cause: a command or a fault.
 // 2. Every acknowledged row is in its volume, and a restore gives the moment
 //    that was asked for (data.h).
 // 3. Names and ports lead to the instances that serve, and a planned change
 //    refuses no call (traffic.h). No file ends a site unnoticed (clients.h).
-// 4. A command takes effect wholly or not at all. Exit status 0 means wholly, a
-//    refusal means not at all, and the cause of a failure is true (causes.h).
+// 4. Every command follows the laws of laws.h.
 // 5. At a checkpoint, all work has ended, and the API and the hosts show the
 //    model. What the user was promised can be redeemed (phases.h).
 //
-// It keeps the states that the commands so far may have left, and learns which
-// one it is when the cluster is at rest. A specification predicts the history
-// of each project, and so where a rollback leads (history.h).
+// Each project has one state. It follows Marathon's commits (commits.h), each
+// of which must be what a command predicts (changes.h). A specification
+// predicts the project's history, and so where a rollback leads (history.h).
 
 #ifndef QUORATE_SIM_USER_MODEL_MODEL_H_
 #define QUORATE_SIM_USER_MODEL_MODEL_H_
@@ -31,9 +30,10 @@
 #include "sim/cluster/stack/other_balancer.h"
 #include "sim/cluster/stack/stack.h"
 #include "sim/user/model/ambush.h"
-#include "sim/user/model/causes.h"
 #include "sim/user/model/clients.h"
+#include "sim/user/model/commits.h"
 #include "sim/user/model/data.h"
+#include "sim/user/model/evidence.h"
 #include "sim/user/model/followed.h"
 #include "sim/user/model/project.h"
 #include "sim/user/model/traffic.h"
@@ -81,13 +81,15 @@ class Model {
   // Makes the choices and commands of one step independent of all others. A
   // careful user has all rights, and waits for each command.
   void BeginStep(std::unique_ptr<io::Random> random, bool is_careful);
+  // A second user takes `steps` while the command of this step waits.
+  void Interject(const std::function<void()>& steps);
 
   // The choices of a step. Both bounds of Draw are included.
   int Draw(int least, int most);
   bool Chance(int percent) { return Draw(0, 99) < percent; }
   template <typename T>
   T OneOf(const std::vector<T>& values) {
-    return values[random_->Below(values.size())];
+    return values[turn_.random->Below(values.size())];
   }
   io::Duration Seconds(int least, int most) { return Draw(least, most) * 1s; }
   io::Duration AnyOutage() {
@@ -99,8 +101,14 @@ class Model {
   bool HasVariant(const std::string& variant, int percent) {
     return Knob("steps-variants") != 0 && Has(variant, percent);
   }
-  io::Random& random() { return *random_; }
-  Project& AnyProject() { return projects[random_->Below(projects.size())]; }
+  // The same for what programs do, with the knob steps-programs.
+  bool HasProgramsThat(const std::string& behaviour, int percent) {
+    return Knob("steps-programs") != 0 && Has(behaviour, percent);
+  }
+  io::Random& random() { return *turn_.random; }
+  Project& AnyProject() {
+    return projects[turn_.random->Below(projects.size())];
+  }
   AgentNode& AnyHost() { return *OneOf(stack.product.cluster.agents()); }
   Node& AnyProgram();  // Leaders and agents are likelier.
   // These return "" or null if nothing fits.
@@ -108,17 +116,19 @@ class Model {
   Volume* AnyVolume(const std::function<bool(const Volume&)>& fits = nullptr);
   const Instance* AnyProcess();
 
-  // Runs `mesos LINE`. If it fails, its cause must be among `facts` or those of
-  // the whole cluster. In some steps the user has no rights, and it must fail.
-  Exit Run(const std::string& line, Facts facts = 0,
-           const std::string& input = "");
-  bool Succeeds(const std::string& line, Facts facts = 0,
-                const std::string& input = "") {
-    return Run(line, facts, input).status.ok();
+  // Runs `mesos LINE` under the laws of laws.h. In some steps the user has no
+  // rights, and it must fail.
+  Exit Run(const std::string& line, const std::string& input = "");
+  // The same, for a command that may be refused for any reason.
+  Exit Try(const std::string& line, const std::string& input = "");
+  bool Succeeds(const std::string& line, const std::string& input = "") {
+    return Run(line, input).status.ok();
   }
-  // The same, for a command that waits for a server. If the step overlaps the
-  // next one, the user does not wait, and the result is false.
-  bool Completes(const std::string& line, Facts facts);
+  // The same, for a command that waits for a server. If the step overlaps
+  // another, the user does not wait, and the result is false.
+  bool Completes(const std::string& line);
+  // Runs the command as the user of this step, and checks nothing.
+  Exit Type(const std::string& line, RunOptions options);
   // A request to Marathon. The result is null if it fails.
   json::Value Ask(const std::string& target, const std::string& method = "GET",
                   const std::string& body = "");
@@ -138,10 +148,12 @@ class Model {
   bool IsInTouch(const Host& host) const {
     return !out_of_touch.contains(host.ip()) && !stack.faults.IsLost(host);
   }
-  // The user has broken something, and `facts` hold until a checkpoint calls
-  // `repair`.
-  void Obstruct(Facts facts, std::function<void()> repair);
-  Facts Obstructions() const;
+  // The user has broken something, until a checkpoint calls `repair`.
+  void Obstruct(Condition obstacle, std::function<void()> repair);
+  void AtCheckpoint(std::function<void()> work);
+  // By any obstacle, if the list is empty.
+  bool IsObstructed(std::initializer_list<Condition> any_of = {}) const;
+  bool MayCutPower() const;
 
   // Adds a line to the list of the run's steps.
   void Note(const std::string& line);
@@ -149,11 +161,13 @@ class Model {
     return static_cast<int>(stack.plan.at(name));
   }
   io::Instant now() const { return stack.world.now(); }
-  io::Instant step_began() const { return step_began_; }
+  io::Instant step_began() const { return turn_.began; }
   bool is_short() const { return Knob("steps-short") != 0; }
-  bool is_careful() const { return is_careful_; }
-  bool overlaps() const { return overlaps_; }
-  bool is_authorized() const { return is_authorized_; }
+  bool is_careful() const { return turn_.is_careful; }
+  bool overlaps() const { return turn_.overlaps; }
+  bool is_authorized() const { return turn_.is_authorized; }
+  // The command that the first user waits for, or empty.
+  const std::string& awaited_command() const { return awaited_command_; }
 
   Stack& stack;
   Checks checks;
@@ -164,6 +178,8 @@ class Model {
   Traffic traffic;
   Clients clients{stack, checks, programs};
   Ambush ambush{*this};
+  Commits commits{*this};
+  Evidence evidence{*this};
   Followed followed{GitServer(stack)};
   Account account;
   ApiClient client;  // For requests to one particular server.
@@ -172,7 +188,8 @@ class Model {
   // Whether each of the administrator's entries exists, if that is known.
   std::map<size_t, std::optional<bool>> entries;
   json::Value::Array shown_events;
-  std::vector<std::pair<Facts, std::function<void()>>> repairs;
+  std::vector<std::pair<std::optional<Condition>, std::function<void()>>>
+      repairs;
   std::set<std::string> out_of_touch;  // Addresses.
   std::set<std::string>
       dead_hosts;             // Those whose volumes are yet to be given up.
@@ -194,19 +211,27 @@ class Model {
   std::function<void()> on_tick;
 
  private:
+  // The user of one step.
+  struct Turn {
+    std::unique_ptr<io::Random> random;
+    io::Instant began = {};
+    bool is_careful = true;
+    bool overlaps = false;
+    bool is_authorized = true;
+  };
+
+  Exit Remember(Exit exit);
   // Half of the choices prefer the app and the host of the one before, so that
   // steps meet.
   template <typename T>
   T* Choose(std::vector<T*> all);
   void OnFault(const Host* node, FaultInjector::Report::Effect effect);
 
-  std::unique_ptr<io::Random> random_;
+  Turn turn_;
   const Instance* chosen_ = nullptr;
-  io::Instant step_began_;
   std::string place_of_fault_;  // The address of the latest one.
-  bool is_careful_ = true;
-  bool overlaps_ = false;
-  bool is_authorized_ = true;
+  std::string awaited_command_;
+  bool has_second_user_ = false;
   bool is_restarting_ = false;
   OpenSpan step_;
 };

@@ -6,52 +6,33 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/json/copy.h"
+#include "core/marathon/state/state.h"
 #include "core/protocol/wire/built_images.h"
+#include "sim/user/model/causes.h"
 #include "sim/user/model/history.h"
+#include "sim/user/model/records.h"
 #include "sim/world/containers.h"
 
 namespace quorate::sim::stack::model {
 namespace {
 
-bool IsFormerCopy(const json::Value& copy) {
-  const absl::string_view state = copy["state"].AsString();
-  return state == "replaced" || state == "incomplete" || state == "deleted";
-}
+using Outcome = marathon::DeploymentOutcome;
 
-// A short deadline was meant for a defect, and may not suffice without it.
-bool IsFaulty(const Project& project, const Service& service) {
-  const int deadline = project.ReleaseOf(service).deadline_seconds;
-  return project.IsDefective(service) || (deadline != 0 && deadline < 60);
+// A forced change divides a deployment, and each part has an outcome.
+std::vector<const Outcome*> OutcomesOf(Model& m, const Commit& commit) {
+  std::vector<const Outcome*> outcomes;
+  if (const marathon::State* const state = StateOfMarathon(m.stack)) {
+    for (const Outcome& each : state->outcomes) {
+      if (each.version == commit.version) outcomes.push_back(&each);
+    }
+  }
+  return outcomes;
 }
 
 int CountLiveHosts(Model& m) {
   return static_cast<int>(std::ranges::count_if(
       m.stack.product.cluster.agents(),
       [&](const Host* each) { return !m.stack.faults.IsLost(*each); }));
-}
-
-// Under faults, the user does not wait for Marathon's lists.
-Facts FactsOfVolumes(Model& m, const Project& project) {
-  if (!m.has_transfers) return 0;
-  if (!m.checks.is_calm()) return kTransfer | kApart;
-  Facts facts = 0;
-  const json::Value all = m.Ask("/v2/quorate/transfers/" + project.name);
-  for (const json::Value& each : all["transfers"].items())
-    facts |= If(each["finishedAt"].is_null(), kTransfer);
-  // A drain moves two volumes one by one unless a service has both.
-  for (const auto& [name, volume] : m.data.volumes) {
-    if (!volume.has_log || !volume.writer->ended ||
-        !name.starts_with(project.IdOf("")))
-      continue;
-    std::set<std::string> hosts;
-    for (const std::string& part : {name, name + "-log"}) {
-      for (const json::Value& copy : m.Copies(part)) {
-        if (!IsFormerCopy(copy)) hosts.emplace(copy["host"].AsString());
-      }
-    }
-    facts |= If(hosts.size() > 1, kApart);
-  }
-  return facts;
 }
 
 void CheckImage(Model& m, const json::Value& definition) {
@@ -92,46 +73,43 @@ void CheckVersions(Model& m, const Project& project) {
   }
 }
 
-// The id of the deployment that goes on with the services that a forced one has
-// not taken over, or "".
-std::string RemainderOf(const json::Value& outcome) {
-  const absl::string_view reason = outcome["reason"].AsString();
-  const size_t end = reason.find(" continues with");
-  if (end == absl::string_view::npos) return "";
-  const size_t begin = reason.rfind(' ', end - 1) + 1;
-  return std::string(reason.substr(begin, end - begin));
+// Only a failure without a successful rollback leaves services halfway. The
+// undoing of a forced deployment does not resume what that has superseded.
+void CheckOutcomes(Model& m, Project& project, const marathon::State& state) {
+  const auto requests = std::ranges::count_if(project.commits, [](auto& each) {
+    return each.kind != Commit::Kind::kUndo;
+  });
+  for (const Commit& commit : project.commits) {
+    for (const Outcome* outcome : OutcomesOf(m, commit)) {
+      const Outcome* const rollback = state.FindOutcome(outcome->rollback_id);
+      if (rollback != nullptr && requests > 1)
+        project.halfway = project.changing;
+      if (outcome->result != Outcome::Result::kFailed) continue;
+      if (rollback == nullptr ||
+          rollback->result != Outcome::Result::kSucceeded ||
+          absl::StrContains(outcome->reason, "stay"))
+        project.halfway = project.changing;
+      const io::Instant began = project.commits.front().requested;
+      m.checks.WhenCalm(
+          "a deployment fails only for a cause", began,
+          IsExplained(m, CommandLine(m, "deploy " + project.name),
+                      {outcome->codes.begin(), outcome->codes.end()}, began),
+          outcome->reason, "\nthe evidence is ", m.evidence.ToString(began));
+    }
+  }
 }
 
-// Only a failure without a successful rollback leaves services halfway. Returns
-// false if Marathon may just not have answered.
-bool ReadOutcomes(Model& m, Project& project) {
-  const std::string path = "/v2/quorate/deployments/";
-  for (const auto& [id, began] : project.deployments) {
-    json::Value outcome = m.Ask(path + id);
-    while (!RemainderOf(outcome).empty())
-      outcome = m.Ask(path + RemainderOf(outcome));
-    if (outcome.is_null() && !m.checks.is_calm()) return false;
-    const std::string rollback(outcome["rollbackId"].AsString());
-    // The undoing of a forced deployment does not resume what that superseded.
-    if (!rollback.empty() && project.deployments.size() > 1)
-      project.halfway = project.changing;
-    if (outcome["state"].AsString("failed") != "failed") continue;
-    if (rollback.empty() ||
-        m.Ask(path + rollback)["state"].AsString() != "succeeded" ||
-        absl::StrContains(outcome["reason"].AsString(), "stay"))
-      project.halfway = project.changing;
-    std::set<std::string> codes;
-    for (const json::Value& code : outcome["codes"].items())
-      codes.emplace(code.AsString());
-    const Facts facts = project.hindrances | FactsOf(m, project);
-    m.checks.WhenCalm("a deployment fails only for a cause", began,
-                      (facts & CauseOf(codes).any_of & ~kNotRunning) != 0,
-                      json::ToText(outcome), "\nthe facts are ",
-                      NamesOf(facts));
-  }
-  project.deployments.clear();
-  project.hindrances = 0;
-  return true;
+// Returns false if Marathon does not answer.
+bool CheckListedState(Model& m, const Project& project) {
+  const json::Value apps = m.Ask("/v2/apps?id=" + project.IdOf(""))["apps"];
+  const json::Value pods = project.is_group ? m.Ask("/v2/pods") : apps;
+  if (!apps.is_array() || !pods.is_array()) return false;
+  State shown = StateOf(project, apps);
+  shown.merge(StateOf(project, pods));
+  m.checks.Always("Marathon shows what it has committed",
+                  shown == project.state, ToString(shown), " instead of ",
+                  ToString(project.state));
+  return !m.stack.world.failure();
 }
 
 // The processes do not show a restart that was cancelled, a migration that has
@@ -162,7 +140,8 @@ void CheckLeftovers(Model& m, const Project& project) {
 
 void MarkSteady(Model& m, Project& project) {
   const bool is_at_rest =
-      m.Obstructions() == 0 && (FactsOfVolumes(m, project) & kTransfer) == 0;
+      !m.IsObstructed() &&
+      !m.evidence.Now({Condition::kTransfer}, project.IdOf(""));
   for (const std::string name : kServices) {
     if (project.ailing.contains(name) || NeedsLost(m, project, name) ||
         (project.halfway.contains(name) &&
@@ -172,9 +151,12 @@ void MarkSteady(Model& m, Project& project) {
         (project.state.contains(name) &&
          project.IsDefective(project.state.at(name))))
       continue;
-    project.changing.erase(name);
+    const bool has_changed = project.changing.erase(name) > 0;
     project.halfway.erase(name);
-    if (is_at_rest && m.traffic.CompareRoutes(project, name).empty() &&
+    const bool has_routes = m.traffic.CompareRoutes(project, name).empty();
+    // With --no-verify, a deployment does not wait for the load balancers.
+    if (has_changed && !has_routes) project.steady.erase(name);
+    if (is_at_rest && has_routes &&
         project.steady.try_emplace(name, m.now()).second)
       m.traffic.OnSteady(project, name);
   }
@@ -191,146 +173,67 @@ json::Value::Array VersionsOf(Model& m, const Project& project) {
 }
 
 bool Observe(Model& m, Project& project) {
-  if (project.has_lost_request) return false;
+  if (!project.requests.empty()) return false;
   const auto running = m.Deployments(project);
-  if (!running || !running->empty()) return false;
-  const json::Value apps = m.Ask("/v2/apps?id=" + project.IdOf(""))["apps"];
-  const json::Value pods = project.is_group ? m.Ask("/v2/pods") : apps;
-  if (!apps.is_array() || !pods.is_array()) return false;
-  State shown = StateOf(project, apps);
-  shown.merge(StateOf(project, pods));
-  m.checks.Always(
-      "the commands explain the state of a project", project.Allows(shown),
-      project.name, " has ", ToString(shown), ", and not one of ",
-      absl::StrJoin(project.possible, " ", [](auto* out, const State& each) {
-        *out += ToString(each);
-      }));
-  if (m.stack.world.failure() || !ReadOutcomes(m, project) ||
-      !ReadHistory(m, project, shown))
+  if (!running || !running->empty() || !CheckListedState(m, project) ||
+      !ReadHistory(m, project) || StateOfMarathon(m.stack) == nullptr)
     return false;
-  project.Learn(shown);
+  m.evidence.Collect();
+  CheckOutcomes(m, project, *StateOfMarathon(m.stack));
+  project.commits.clear();
+  project.ending_before_db.clear();
+  project.open_commands = 0;
   CheckVersions(m, project);
   CheckLeftovers(m, project);
   if (m.checks.is_calm()) MarkSteady(m, project);
   return true;
 }
 
-bool NeedsLost(Model& m, const Project& project, const std::string& service) {
-  if (CountLiveHosts(m) == std::ssize(m.stack.product.cluster.agents()))
-    return false;
-  if (project.MayHave([&](const std::string& name, const Service& each) {
-        return name == service &&
-               (project.ReleaseOf(each).MayAwaitLostHost(each.replicas) ||
-                project.HasWritten(project.ReleaseOf(each)));
-      }))
-    return true;
-  if (!project.MayHave([&](const std::string& name, const Service& each) {
-        return name == service &&
-               (project.ReleaseOf(each).storage != Storage::kNone ||
-                project.ReleaseOf(each).host_port != 0);
-      }))
-    return false;
-  if (m.awaits_volume_lists &&
-      project.MayHave([&](const std::string& name, const Service& each) {
-        return name == service &&
-               project.ReleaseOf(each).storage != Storage::kNone;
-      }))
-    return true;
-  // A rollback joins an earlier release with the present count.
-  if (project.MayHave([&](const std::string& name, const Service& each) {
-        return name == service && project.ReleaseOf(each).needs_own_host();
-      }) &&
-      project.MayHave([&](const std::string& name, const Service& each) {
-        return name == service && each.replicas > CountLiveHosts(m);
-      }))
-    return true;
-  const json::Value all = m.Ask("/v2/quorate/volumes?deleted=true");
-  return std::ranges::any_of(
-      all["volumes"].items(), [&](const json::Value& copy) {
-        return absl::StartsWith(copy["appId"].AsString(copy["name"].AsString()),
-                                project.IdOf(service)) &&
-               !IsFormerCopy(copy) &&
-               copy["host"].AsString() == m.stack.faults.lasting()->node->ip();
-      });
+bool IsSound(Model& m, const Project& project) {
+  return project.open_commands == 0 && m.evidence.IsSound(project.IdOf(""));
 }
 
-Facts FactsOf(Model& m, const Project& project) {
-  Facts facts = m.Obstructions() | FactsOfVolumes(m, project) |
-                If(project.open_commands > 0, kDeploying) |
-                If(!project.ailing.empty(), kDefect) |
-                If(!project.halfway.empty(), kNotRunning);
-  const auto is_lost = [&](const Host* each) {
-    return m.stack.faults.IsLost(*each);
-  };
-  const bool lacks_balancer =
-      std::ranges::all_of(m.stack.product.balancers, is_lost);
-  const bool lacks_chronos = FactsOfJobs(m) != 0;
-  project.MayHave([&](const std::string& name, const Service& service) {
-    const Release& release = project.ReleaseOf(service);
-    facts |= If(IsFaulty(project, service), kDefect) |
-             If((lacks_balancer &&
-                 (release.is_published() || release.publishes_metrics)) ||
-                    (lacks_chronos && name == kScheduled),
-                kNeedsLost);
-    return false;
+bool HaveAllSucceeded(Model& m, const Project& project) {
+  return std::ranges::all_of(project.commits, [&](const Commit& each) {
+    const std::vector<const Outcome*> outcomes = OutcomesOf(m, each);
+    return outcomes.size() == 1 &&
+           outcomes[0]->result == Outcome::Result::kSucceeded;
   });
-  for (const char* name : kServices) {
-    facts |= If(!CompareProcesses(m, project, name).empty(), kNotRunning);
-    if (m.stack.faults.lasting())
-      facts |=
-          If(!m.checks.is_calm() || NeedsLost(m, project, name), kNeedsLost);
-  }
-  return facts;
 }
 
-Facts FactsOfJobs(Model& m) {
+bool HasEndedByItself(Model& m, const Commit& commit) {
+  return std::ranges::any_of(OutcomesOf(m, commit), [](const Outcome* each) {
+    return each->result != Outcome::Result::kCancelled;
+  });
+}
+
+bool LacksChronos(Model& m) {
   const auto& all = m.stack.product.chronos.instances();
-  return If(all.size() == 1 && m.stack.faults.IsLost(*all[0]), kNeedsLost);
+  return all.size() == 1 && m.stack.faults.IsLost(*all[0]);
 }
 
-Facts FactsOfAll(Model& m) {
-  Facts facts =
-      If(m.followed.unsettled_since.has_value(), kDeploying | kNotRunning);
-  for (const Project& project : m.projects) facts |= FactsOf(m, project);
-  return facts;
-}
-
-bool HasJustRestarted(Model& m, const std::string& app) {
-  const bool is_steady = m.ProjectOf(app).steady.contains(NameOf(app));
-  return std::ranges::any_of(m.programs.Live(app), [&](const Instance* live) {
-    const auto has_failed = [&](const Instance& each) {
-      return each.app == app && each.revision == live->revision && each.ended &&
-             each.wait_status != 0;
-    };
-    return live->started > m.now() - 10s &&
-           (!is_steady ||
-            std::ranges::any_of(m.stack.instances.history(), has_failed));
-  });
-}
-
-Facts FactsOfObject(Model& m, const Cause& cause, Facts facts) {
-  if (!cause.host.empty()) {
-    const auto& lost = m.stack.faults.lasting();
-    const std::vector<AgentNode*>& agents = m.stack.product.cluster.agents();
-    const bool is_elsewhere =
-        lost && lost->node->ip() != cause.host &&
-        std::ranges::count(agents, lost->node) > 0 &&
-        m.stack.product.hosts.Beside(*lost->node).size() == 1;
-    facts &= ~(If(!m.checks.HasFaultAt(cause.host), kFault) |
-               If(is_elsewhere, kNeedsLost));
-    facts |= If(m.dead_hosts.contains(cause.host), kNeedsLost);
-  }
-  const Project& project = m.ProjectOf(cause.app);
-  const std::string name = NameOf(cause.app);
-  if (cause.app != project.IdOf(name)) return facts;
-  if ((cause.any_of & kNotRunning) != 0)
-    return facts | If(HasJustRestarted(m, cause.app), kNotRunning);
-  const bool may_fail =
-      project.ailing.contains(name) ||
-      project.MayHave([&](const std::string& id, const Service& each) {
-        return id == name && IsFaulty(project, each);
-      });
-  return facts & ~If(!may_fail, kDefect);
+bool NeedsLost(Model& m, const Project& project, const std::string& service) {
+  const int hosts = CountLiveHosts(m);
+  if (hosts == std::ssize(m.stack.product.cluster.agents())) return false;
+  const auto has_lately = [&](const auto& holds) {
+    return project.HasLately([&](const std::string& name, const Service& each) {
+      return name == service && holds(project.ReleaseOf(each), each.replicas);
+    });
+  };
+  if (has_lately([&](const Release& release, int replicas) {
+        return release.MayAwaitLostHost(replicas) ||
+               project.HasWritten(release) ||
+               (release.needs_own_host() && replicas > hosts) ||
+               (m.awaits_volume_lists && release.storage != Storage::kNone);
+      }))
+    return true;
+  return has_lately([](const Release& release, int) {
+           return release.storage != Storage::kNone;
+         }) &&
+         std::ranges::any_of(HostsOfVolumes(m.stack), [&](const auto& each) {
+           return each.first.starts_with(project.IdOf(service)) &&
+                  each.second == m.stack.faults.lasting()->node->ip();
+         });
 }
 
 std::string CompareProcesses(Model& m, const Project& project,

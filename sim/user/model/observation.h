@@ -9,18 +9,17 @@
 
 namespace quorate::sim::stack::model {
 
-// Returns false unless the project is at rest, and its state now known.
+// Returns false unless the project is at rest. Otherwise it checks how the
+// project's commits have ended, and forgets them.
 bool Observe(Model& m, Project& project);
-// What may hold up a command about the project.
-Facts FactsOf(Model& m, const Project& project);
-// The same for all projects.
-Facts FactsOfAll(Model& m);
-// Such a service has a process that does not count as ready yet.
-bool HasJustRestarted(Model& m, const std::string& app);
-// Leaves only those `facts` that hold for the service or host of `cause`.
-Facts FactsOfObject(Model& m, const Cause& cause, Facts facts);
-// The same for a command that needs Chronos.
-Facts FactsOfJobs(Model& m);
+// Whether the project is at rest, and nothing hinders a command about it.
+bool IsSound(Model& m, const Project& project);
+// Whether the deployment of each of its commits has succeeded by now.
+bool HaveAllSucceeded(Model& m, const Project& project);
+// Whether the deployment has succeeded or failed, and was not just ended.
+bool HasEndedByItself(Model& m, const Commit& commit);
+// Whether the only Chronos is lost.
+bool LacksChronos(Model& m);
 // Whether the service cannot run without the party that is lost.
 bool NeedsLost(Model& m, const Project& project, const std::string& service);
 

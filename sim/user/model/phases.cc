@@ -63,15 +63,13 @@ std::string FindUnrecovered(Model& m) {
 void Cure(Model& m) {
   bool has_cured = !std::exchange(m.programs.episodes, {}).empty();
   for (Project& project : m.projects) {
-    project.hindrances |=
-        m.Obstructions() | If(!project.ailing.empty(), kDefect);
-    project.MayHave([&](const std::string& name, const Service& service) {
+    project.HasLately([&](const std::string& name, const Service& service) {
       if (project.IsDefective(service) &&
           !project.ContainerOf(service).is_incurable)
         project.ailing.insert(name);
       // Such a service is not restarted after its last failure.
       const bool could_not_start =
-          (m.Obstructions() & (kNoRegistry | kNoSecret)) != 0 &&
+          m.IsObstructed({Condition::kNoRegistry, Condition::kNoSecret}) &&
           !project.steady.contains(name);
       if ((project.ailing.contains(name) || could_not_start) &&
           project.ReleaseOf(service).restart == "on-failure:3") {
@@ -96,13 +94,14 @@ void Cure(Model& m) {
 void Repair(Model& m) {
   Cure(m);
   for (size_t i = 0; i < m.repairs.size();) {
-    const auto [facts, repair] = m.repairs[i];
-    if (m.stack.faults.lasting() && (facts == 0 || facts == kDrained)) {
+    const auto [obstacle, repair] = m.repairs[i];
+    if (m.stack.faults.lasting() &&
+        obstacle.value_or(Condition::kDrain) == Condition::kDrain) {
       ++i;
       continue;
     }
     repair();
-    if (facts != 0) m.obstructed_at = m.now();
+    if (obstacle) m.obstructed_at = m.now();
     m.repairs.erase(m.repairs.begin() + static_cast<ptrdiff_t>(i));
   }
 }
@@ -110,7 +109,7 @@ void Repair(Model& m) {
 // The user follows the remedy of a problem, but only a defect justifies one.
 void ReplaceStuckDeployment(Model& m, Project& project) {
   const bool has_defect =
-      project.MayHave([&](const std::string&, const Service& each) {
+      project.HasLately([&](const std::string&, const Service& each) {
         return project.IsDefective(each);
       });
   if (!has_defect || !IsStuck(m, project)) return;
@@ -187,7 +186,8 @@ void CorrectProject(Model& m, Project& project) {
       Renew(m, project, file, name).has_canary = false;
   }
   CompleteFile(m, project, file);
-  const bool may_be_refused = (FactsOf(m, project) & kApart) != 0;
+  const bool may_be_refused =
+      m.evidence.Now({Condition::kApart}, project.IdOf(""));
   const bool has_succeeded = Deploy(m, project, file);
   m.checks.Always("a correct file repairs any project",
                   has_succeeded || may_be_refused);
@@ -275,16 +275,18 @@ std::string FindIdleSchedule(Model& m, io::Instant since) {
 void SetUp(Model& m) {
   m.Run("alerts add alertmanager http://alerts.test");
   m.Run("alerts add ntfy http://chat.test/alerts");
-  m.Run("secret set backups/password", 0, "key");
+  m.Run("secret set backups/password", "key");
+  if (m.projects.front().has_shared_path) MountSharedStorage(m.stack);
   for (Project& project : m.projects) {
     m.BeginStep(m.stack.world.NewRandom("model set-up of " + project.name),
                 /*is_careful=*/true);
     m.secrets[project.name] = {.current = 1,
                                .valid_until = {{1, io::Instant::max()}}};
-    m.Run("secret set " + project.name + "/key", 0, "1");
+    m.Run("secret set " + project.name + "/key", "1");
     State file;
     for (const std::string name : {"db", "web", "api"}) {
-      if (name != "api" || m.Chance(40)) Renew(m, project, file, name);
+      if (name != "api" || m.Chance(40) || project.has_shared_path)
+        Renew(m, project, file, name);
     }
     Deploy(m, project, file);
   }
@@ -322,11 +324,11 @@ bool Freeze(Model& m) {
   Recover(m);
   Repair(m);
   for (Project& project : m.projects) {
-    const Facts facts = FactsOf(m, project);
-    if ((facts & (kNeedsLost | kDrained)) == 0 && !project.has_lost_request)
+    using enum Condition;
+    if (!m.evidence.Now({kLostParty, kDrain}, project.IdOf("")) &&
+        !project.has_lost_request())
       AwaitWork(m, project);
-    if ((facts & kDrained) != 0 || (FactsOf(m, project) & kTransfer) != 0)
-      continue;
+    if (m.evidence.Now({kDrain, kTransfer}, project.IdOf(""))) continue;
     m.checks.Await("the services recover beside a lasting fault", kRecoveryTime,
                    [&] { return CompareServices(m, project); });
     Observe(m, project);
@@ -351,7 +353,9 @@ void Recover(Model& m) {
   if (m.stack.faults.lasting() &&
       m.stack.faults.lasting()->way == Faults::Lasting::kStalled)
     return;
-  for (Project& project : m.projects) project.has_lost_request = false;
+  m.commits.ForbidReturn();
+  for (Project& project : m.projects)
+    project.requests.remove_if(std::mem_fn(&Request::is_lost));
 }
 
 void ReleaseLastingFault(Model& m) {

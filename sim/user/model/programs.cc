@@ -54,6 +54,17 @@ void SetMarker(Host& host, const std::string& path, bool exists) {
          : files.Link(*files.root(), path.substr(1), nullptr);
 }
 
+void MountSharedStorage(Stack& stack) {
+  for (AgentNode* agent : stack.product.cluster.agents()) {
+    FileSystem& files = agent->files();
+    const auto table = files.Find("/proc/self/mountinfo", true);
+    if (table.ok() && !(*table)->content.empty()) continue;
+    if (files.MakeDirectories("/mnt/shared/api", {}).ok() &&
+        files.MakeDirectories("/proc/self", {}).ok())
+      AppendToFile(files, "/proc/self/mountinfo", "2 1 0:9 / /mnt/shared rw\n");
+  }
+}
+
 const char* Describe(Defect defect) {
   constexpr const char* kTexts[] = {"works",
                                     "crashes",

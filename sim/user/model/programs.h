@@ -21,6 +21,8 @@ std::string HookOf(const Release& release);
 std::string PrimaryFileOf(const std::string& app);
 // Creates or removes an empty file in the host's root.
 void SetMarker(Host& host, const std::string& path, bool exists);
+// Mounts /mnt/shared on each agent that lacks it, as after a new disk.
+void MountSharedStorage(Stack& stack);
 const char* Describe(Defect defect);
 
 // A time in which an app misbehaves, whatever its release.

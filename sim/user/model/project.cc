@@ -1,12 +1,10 @@
 #include "sim/user/model/project.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/strip.h"
 
 namespace quorate::sim::stack::model {
 namespace {
@@ -35,10 +33,17 @@ int Project::PortOf(const std::string& service) const {
          static_cast<int>(std::ranges::find(kServices, service) - kServices);
 }
 
-bool Project::MayHave(const std::function<bool(const std::string&,
-                                               const Service&)>& holds) const {
-  return std::ranges::any_of(possible, [&](const State& services) {
-    return std::ranges::any_of(services, [&](const auto& each) {
+std::vector<const State*> Project::RecentStates() const {
+  std::vector<const State*> states = {&state};
+  for (const Commit& each : commits) states.push_back(&each.before);
+  return states;
+}
+
+bool Project::HasLately(
+    const std::function<bool(const std::string&, const Service&)>& holds)
+    const {
+  return std::ranges::any_of(RecentStates(), [&](const State* services) {
+    return std::ranges::any_of(*services, [&](const auto& each) {
       return holds(each.first, each.second);
     });
   });
@@ -50,8 +55,17 @@ bool Project::DropsMount(const State& before, const State& after) const {
     const Release& old = ReleaseOf(each.second);
     const Release& next = ReleaseOf(after.at(each.first));
     return (old.storage != Storage::kNone && next.storage != old.storage) ||
-           (written_uploads.contains(old.container) &&
-            next.container != old.container);
+           (old.reads_db && !next.reads_db) ||
+           (HasWritten(old) && next.upload != old.upload);
+  });
+}
+
+bool Project::MayDropMount(const Effect& effect) const {
+  if (!effect) return true;
+  State after = state;
+  effect(after);
+  return std::ranges::any_of(RecentStates(), [&](const State* each) {
+    return DropsMount(*each, after);
   });
 }
 
@@ -73,66 +87,39 @@ bool Project::IsDefective(const State& services) const {
       services, [this](const auto& each) { return IsDefective(each.second); });
 }
 
-void Project::Allow(const Effect& effect) {
-  for (State next : std::set(possible)) {
-    effect(next);
-    possible.insert(std::move(next));
-  }
-  may_mix |= ++open_commands > 1;
-  history.predicted.reset();
-}
-
-void Project::Require(const Effect& effect) {
-  for (State next : std::exchange(possible, {})) {
-    effect(next);
-    possible.insert(std::move(next));
-  }
-}
-
-bool Project::Allows(const State& shown) const {
-  const auto some = [this](const auto& holds) {
-    return std::ranges::any_of(possible, holds);
-  };
-  if (!may_mix)
-    return some([&](const State& each) { return Matches(each, shown); });
-  return std::ranges::all_of(kServices, [&](const std::string& id) {
-    if (!shown.contains(id))
-      return some([&](const State& each) { return !each.contains(id); });
-    return some([&](const State& each) {
-             return each.contains(id) &&
-                    each.at(id).release == shown.at(id).release;
-           }) &&
-           some([&](const State& each) {
-             return each.contains(id) &&
-                    HasCount(each.at(id), shown.at(id).replicas);
-           });
-  });
-}
-
-void Project::Learn(const State& shown) {
-  state = shown;
-  possible = {shown};
-  open_commands = 0;
-  may_mix = false;
-}
-
 bool Project::HasWorkedVersion() const {
   const specification::Project& rules = history.rules;
   return open_commands == 0 && rules.current != 0 &&
          !rules.versions.at(rules.current).is_interrupted;
 }
 
+bool Project::CanBeStarted() const {
+  return std::ranges::any_of(history.rules.services, [](const auto& each) {
+    return each.first != kMigration && each.second.exists &&
+           each.second.stopped_with > 0;
+  });
+}
+
+bool Project::has_lost_request() const {
+  return std::ranges::any_of(requests, &Request::is_lost);
+}
+
+// No command changes the number of a migration's runs.
+Service ServiceOf(const std::string& name, absl::string_view release_label,
+                  int64_t instances) {
+  const bool is_one = name == kMigration || (name == kGlobal && instances > 1);
+  return {NumberIn(release_label), is_one ? 1 : static_cast<int>(instances)};
+}
+
 State StateOf(const Project& project, const json::Value& apps) {
   State state;
   for (const json::Value& app : apps.items()) {
-    absl::string_view name = app["id"].AsString();
-    if (!absl::ConsumePrefix(&name, project.IdOf(""))) continue;
+    const std::string name = NameOf(app["id"].AsString());
     const bool is_pod = app["containers"].is_array();
-    Service& service = state[std::string(name)] = {
-        NumberIn(app["labels"]["RELEASE"].AsString()),
-        static_cast<int>((is_pod ? app["scaling"] : app)["instances"].AsInt())};
-    if (name == kMigration || (name == kGlobal && service.replicas > 1))
-      service.replicas = 1;
+    if (app["id"].AsString() == project.IdOf(name))
+      state[name] =
+          ServiceOf(name, app["labels"]["RELEASE"].AsString(),
+                    (is_pod ? app["scaling"] : app)["instances"].AsInt());
   }
   return state;
 }

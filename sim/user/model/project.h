@@ -6,6 +6,7 @@
 
 #include <compare>
 #include <functional>
+#include <list>
 #include <map>
 #include <optional>
 #include <set>
@@ -13,7 +14,6 @@
 #include <vector>
 
 #include "core/base/json/value.h"
-#include "sim/user/model/causes.h"
 #include "sim/user/model/release.h"
 #include "sim/user/specification/project.h"
 
@@ -46,12 +46,41 @@ using State = std::map<std::string, Service>;
 // What a command makes of a state. Applying it again changes nothing.
 using Effect = std::function<void(State&)>;
 
+// A command that changes the services of a project.
+struct Request {
+  std::string line;
+  // Null for a rollback that meets other work, which the rules leave open.
+  Effect effect;
+  std::set<std::string> services;  // Those that it may change.
+  bool restarts = false;  // It also replaces the containers that stay the same.
+  int unverified_job = 0;
+  bool forces = false;
+  // Applies the command to the specification, unless it returns false.
+  std::function<bool(specification::Project&)> predict = [](const auto&) {
+    return false;
+  };
+
+  io::Instant began = {};
+  int commits = 0;
+  bool is_lost = false;  // The command has ended, but may still arrive.
+};
+
+// A change that Marathon has made durable.
+struct Commit {
+  enum class Kind { kEdit, kRollback, kUndo };
+
+  Kind kind;
+  io::WallTime version;  // Also that of its deployment.
+  State before;
+  io::Instant requested = {};
+};
+
 // See history.h.
 struct KnownHistory {
   specification::Project rules;  // As the API has last shown them.
-  // What the commands since then make of them, if only one result is right.
+  // What the commits since then make of them, if only one result is right.
   std::optional<specification::Project> predicted = specification::Project();
-  // Those commands include a rollback, or one that names a version.
+  // The commands include a rollback, or one that names a version.
   bool may_roll_back = false;
   bool may_name_version = false;
   // These three are by the number of a revision.
@@ -72,59 +101,55 @@ struct Project {
   const Release& ContainerOf(const Service& service) const {
     return releases.at(ReleaseOf(service).container);
   }
-  // Whether `holds` is true of some service in a possible state.
-  bool MayHave(const std::function<bool(const std::string&, const Service&)>&
-                   holds) const;
+  // The present state, and those since the project was last at rest.
+  std::vector<const State*> RecentStates() const;
+  // Whether `holds` is true of some service in one of those.
+  bool HasLately(const std::function<bool(const std::string&, const Service&)>&
+                     holds) const;
   // Whether a service would start without a volume that it has in `before`.
   bool DropsMount(const State& before, const State& after) const;
+  bool MayDropMount(const Effect& effect) const;
   // How many instances stay while `before` is replaced by `after`.
   int Remaining(const Service& before, const Service& after) const;
   bool IsDefective(const Service& service) const;
   bool IsDefective(const State& services) const;
 
-  // Adds what a command may make of each possible state.
-  void Allow(const Effect& effect);
-  // The command has surely had its effect.
-  void Require(const Effect& effect);
-  bool Allows(const State& shown) const;
-  // The API has shown this state, and no command can still change it.
-  void Learn(const State& shown);
-  // Whether the state is known, and a rollback could return to it.
+  // Whether it is at rest, and a rollback could return to its state.
   bool HasWorkedVersion() const;
+  // Whether it was at rest with services that `mesos start` starts.
+  bool CanBeStarted() const;
+  bool has_lost_request() const;
 
   std::string name;
   int first_port = 0;
   bool is_group = false;
-  std::set<std::string> pods;  // The other members of a group are apps.
+  bool has_shared_path = false;  // Its service api has.
+  int format = 0;                // That of its latest releases.
+  std::set<std::string> pods;    // The other members of a group are apps.
   // A restart has given these pods a label, which the next file removes.
   std::set<std::string> labelled_pods;
   std::map<int, Release> releases;
 
-  State state;  // As the API has last shown it.
-  State file;   // The latest that the author has written.
-  // The commands since then, and the states that they may leave.
+  State state;                  // As Marathon has committed it.
+  State file;                   // The latest that the author has written.
+  int comment = 0;              // The file has this number in a comment.
+  std::list<Request> requests;  // Those that Marathon may yet commit.
+  // The commands and commits since the project was last seen at rest.
   int open_commands = 0;
-  std::set<State> possible = {{}};
-  // A request that has failed under a fault may still arrive.
-  bool has_lost_request = false;
-  // The deployments of those commands, with their starts, and what may fail
-  // them.
-  std::map<std::string, io::Instant> deployments;
-  Facts hindrances = 0;
-  int comment = 0;  // The file has this number in a comment.
-  // Whether each service may end up as in a different one of those states.
-  bool may_mix = false;
+  std::vector<Commit> commits;
+  // The services that stop together with db and need it until they have ended.
+  std::set<std::string> ending_before_db;
   // The services that commands have changed, and that were not yet seen to run.
   std::set<std::string> changing;
   // Those of them whose deployments may have failed, or been cancelled.
   std::set<std::string> halfway;
   // The services that have had an episode since the last checkpoint.
   std::set<std::string> ailing;
-  // The releases of which a process has changed the uploaded file.
+  // The numbers of the uploaded files that a process has changed.
   std::set<int> written_uploads;
   // Whether a replica of `release` may stay on its host for that reason.
   bool HasWritten(const Release& release) const {
-    return written_uploads.contains(release.container);
+    return written_uploads.contains(release.upload);
   }
 
   KnownHistory history;
@@ -135,6 +160,8 @@ struct Project {
   int unverified_job = 0;
 };
 
+Service ServiceOf(const std::string& name, absl::string_view release_label,
+                  int64_t instances);
 // The project's services among the apps or pods of an answer.
 State StateOf(const Project& project, const json::Value& apps);
 bool HaveSameReleases(const State& a, const State& b);

@@ -11,25 +11,16 @@
 namespace quorate::sim::stack::model {
 namespace {
 
-Facts UnlessDeployed(const Project& project, const std::string& name = "") {
-  return If(std::ranges::any_of(project.possible,
-                                [&](const State& each) {
-                                  return name.empty() ? each.empty()
-                                                      : !each.contains(name);
-                                }),
-            kMissing);
-}
-
 using Command = std::function<int(specification::Project&)>;
 
-// `command` is the same as `change`, in the specification.
-Change Predicted(Change change, Command command) {
-  change.predict = [command =
-                        std::move(command)](specification::Project& rules) {
+// `command` is the same as `request`, in the specification.
+Request Predicted(Request request, Command command) {
+  request.predict = [command =
+                         std::move(command)](specification::Project& rules) {
     command(rules);
     return true;
   };
-  return change;
+  return request;
 }
 
 // Some releases fail from their start, and others only for a time.
@@ -81,7 +72,7 @@ bool MistypePort(Model& m) {
     release.port = release.port == first ? first + 10 : first;
   if (release.port == 0 || release.storage != Storage::kNone) return false;
   CompleteFile(m, project, file);
-  release.container = ++m.last_release;
+  release.container = release.upload = ++m.last_release;
   release.written_at = m.now();
   release.is_misrouted = release.has_health_check = true;
   release.may_have_worked = release.has_udp = release.publishes_metrics =
@@ -137,8 +128,7 @@ bool PrintFiles(Model& m) {
   Project& project = m.AnyProject();
   if (project.is_group) return false;
   if (project.open_commands > 0 || project.state.empty()) return false;
-  const Exit exit = m.Run("files " + project.name,
-                          If(!project.HasWorkedVersion(), kNoVersion));
+  const Exit exit = m.Run("files " + project.name);
   if (!exit.status.ok() || absl::StrContains(exit.output, "warning"))
     return true;
   for (const auto& [name, service] : project.state) {
@@ -151,24 +141,19 @@ bool PrintFiles(Model& m) {
   return true;
 }
 
-bool Scale(Model& m) {
+bool ScaleAny(Model& m) {
   Project& project = m.AnyProject();
   const std::string name = m.AnyService(project);
   if (name.empty()) return false;
-  int count = m.Chance(20) ? 0 : m.Draw(1, 3);
+  const int count = m.Chance(20) ? 0 : m.Draw(1, 3);
   // Replicas would share such a volume.
-  for (const State& each : project.possible) {
-    if (each.contains(name) && IsSingle(name, project.ReleaseOf(each.at(name))))
-      count = std::min(count, 1);
-  }
-  Apply(m, project,
-        Predicted({absl::StrCat("scale ", project.IdOf(name), " ", count),
-                   [=](State& state) {
-                     if (state.contains(name)) state[name].replicas = count;
-                   },
-                   {name},
-                   UnlessDeployed(project, name)},
-                  [=](auto& rules) { return rules.Scale(name, count); }));
+  const auto is_single = [&](const std::string& id, const Service& each) {
+    return id == name && IsSingle(name, project.ReleaseOf(each));
+  };
+  const bool has_limit =
+      project.HasLately(is_single) ||
+      (project.file.contains(name) && is_single(name, project.file.at(name)));
+  Scale(m, project, name, has_limit ? std::min(count, 1) : count);
   return true;
 }
 
@@ -195,20 +180,20 @@ bool Restart(Model& m) {
       project.state.contains(name) &&
       !RestartsStartFirst(project.ReleaseOf(project.state.at(name)));
   // A stopped service may still have a process on a host that is cut off.
-  const Effect starts_stopped = [&](State& state) {
-    if (!project.is_group && state.contains(name) && state[name].replicas == 0)
+  const Effect starts_stopped = [name,
+                                 is_group = project.is_group](State& state) {
+    if (!is_group && state.contains(name) && state[name].replicas == 0)
       state[name].replicas = Service::kAnyCount;
   };
-  Change change = {(may_pull ? "restart --no-pull " : "restart ") +
-                       (name.empty() ? project.name : project.IdOf(name)),
-                   starts_stopped, names, UnlessDeployed(project, name),
-                   /*restarts=*/true};
+  Request request = {(may_pull ? "restart --no-pull " : "restart ") +
+                         (name.empty() ? project.name : project.IdOf(name)),
+                     starts_stopped, names, /*restarts=*/true};
   // A pod is restarted by an edit of its labels.
-  change.predict = [&](const specification::Project& rules) {
-    return !project.pods.contains(name) &&
+  request.predict = [name, is_pod = project.pods.contains(name)](auto& rules) {
+    return !is_pod &&
            !(rules.Has(name) && rules.services.at(name).replicas == 0);
   };
-  if (!Apply(m, project, change)) return true;
+  if (!Apply(m, project, request)) return true;
   const Instances::List after = m.programs.Live(before[0]->app);
   if (is_in_place && before.size() == 1 && after.size() == 1 &&
       after[0]->host == before[0]->host)
@@ -224,43 +209,22 @@ bool Restart(Model& m) {
   return true;
 }
 
-bool Stop(Model& m) {
+bool StopAny(Model& m) {
   Project& project = m.AnyProject();
-  if (project.is_group) return false;
-  if (project.state.empty()) return false;
-  Apply(m, project,
-        Predicted({"stop " + project.name,
-                   [](State& state) {
-                     for (auto& each : state) each.second.replicas = 0;
-                   },
-                   AllServices(), UnlessDeployed(project)},
-                  &specification::Project::Stop));
+  if (project.is_group || project.state.empty()) return false;
+  Stop(m, project);
   return true;
 }
 
-bool Start(Model& m) {
+bool StartAny(Model& m) {
   Project& project = m.AnyProject();
-  if (project.is_group) return false;
-  const bool is_known = project.open_commands == 0;
-  if (is_known && std::ranges::none_of(project.state, [](const auto& each) {
-        return each.second.replicas == 0;
-      }))
+  if (project.is_group ||
+      (project.open_commands == 0 &&
+       std::ranges::none_of(project.state, [](const auto& each) {
+         return each.second.replicas == 0;
+       })))
     return false;
-  specification::Project rules = project.history.rules;
-  // A migration counts as running, and may be all that does.
-  rules.Delete(kMigration);
-  const bool may_be_refused = rules.Start() != specification::kSucceeded;
-  Apply(m, project,
-        Predicted({"start " + project.name,
-                   [is_known, started = StateOf(rules)](State& state) {
-                     for (auto& [name, service] : state) {
-                       if (service.replicas != 0) continue;
-                       service.replicas = is_known ? started.at(name).replicas
-                                                   : Service::kAnyCount;
-                     }
-                   },
-                   AllServices(), If(!is_known || may_be_refused, kMissing)},
-                  &specification::Project::Start));
+  Start(m, project);
   return true;
 }
 
@@ -276,11 +240,6 @@ bool DeleteService(Model& m) {
   Project& project = m.AnyProject();
   const std::string name = m.AnyService(project);
   if (name.empty()) return false;
-  const bool is_needed =
-      name == "db" &&
-      project.MayHave([&](const std::string&, const Service& each) {
-        return !project.ReleaseOf(each).needs_db.empty();
-      });
   const State before = project.state;
   if (m.Knob("steps-expiry") != 0 &&
       m.data.volumes.contains(project.IdOf(name))) {
@@ -292,19 +251,15 @@ bool DeleteService(Model& m) {
       Apply(m, project,
             Predicted({"delete " + project.IdOf(name),
                        [=](State& state) { state.erase(name); },
-                       {name},
-                       UnlessDeployed(project, name) | If(is_needed, kInUse)},
+                       {name}},
                       [=](auto& rules) { return rules.Delete(name); }));
   if (is_deleted && project.is_group && name == "db" && before.contains(name) &&
       m.Chance(50)) {
     const Service restored = {before.at(name).release, Service::kAnyCount};
-    project.Allow([=](State& state) { state[name] = restored; });
-    project.changing.insert(name);
-    m.Disturb(project.IdOf(name));
-    project.has_lost_request =
-        !m.Succeeds("volume restore " + project.IdOf(name),
-                    FactsOf(m, project)) &&
-        !m.checks.is_calm();
+    Apply(m, project,
+          {"volume restore " + project.IdOf(name),
+           [=](State& state) { state[name] = restored; },
+           {name}});
   }
   return true;
 }
@@ -314,72 +269,69 @@ bool Cancel(Model& m) {
   Project& project = m.AnyProject();
   const auto running = m.Deployments(project);
   if (!running || running->empty()) return false;
-  project.Allow([](State&) {});
+  ++project.open_commands;
+  m.evidence.Note(Condition::kOtherWork, project.IdOf(""));
   m.Disturb(project);
   project.halfway = project.changing;
   project.unverified_job = 0;
   const json::Value answer = m.Ask("/v2/deployments/" + m.OneOf(*running) +
                                        (m.Chance(70) ? "?force=true" : ""),
                                    "DELETE");
-  project.has_lost_request |= answer.is_null() && !m.checks.is_calm();
+  if (answer.is_null() && !m.checks.is_calm())
+    project.requests.push_back(
+        {.line = "cancel", .effect = [](State&) {}, .is_lost = true});
   return true;
 }
 
+// A failed migration stays so, unless no later one has run.
+bool PredictRollback(const Project& project, const Command& command,
+                     specification::Project& rules) {
+  const auto earlier = rules.experience;
+  command(rules);
+  return IsRestorable(project, rules) &&
+         !(rules.Has(kMigration) &&
+           earlier.at(rules.services.at(kMigration).revision().number)
+               .has_failed);
+}
+
 // Rolls back to where `command` leads in the specification.
-void RollBack(Model& m, Project& project, const std::string& words,
+bool RollBack(Model& m, Project& project, const std::string& words,
               const Command& command, bool names_version = false) {
   KnownHistory& history = project.history;
-  specification::Project rules = history.rules;
-  const bool is_refused = command(rules) != specification::kSucceeded;
-  const bool is_known = project.open_commands == 0;
-  const State target = StateOf(rules);
-  Change change = {"rollback " + words, [](State&) {}, AllServices(),
-                   kNoVersion | UnlessDeployed(project)};
-  if (is_known && (is_refused || !IsRestorable(project, rules))) {
-    const Exit exit =
-        m.Run(change.line, change.facts | kMissing | FactsOf(m, project));
-    return m.checks.Always("a rollback needs an earlier version",
-                           !exit.status.ok(), exit.output);
-  }
-  if (m.is_authorized()) {
-    history.may_roll_back = true;
-    history.may_name_version |= names_version;
-    if (!is_known) AllowRollback(project);
-  }
-  if (is_known) {
-    change = Predicted({change.line, [target](State& state) { state = target; },
-                        Differences(project.state, target)},
-                       command);
-    // A failed migration stays so, unless no later one has run.
-    if (rules.Has(kMigration) &&
-        history.rules.experience
-            .at(rules.services.at(kMigration).revision().number)
-            .has_failed)
-      change.predict = [](specification::Project&) { return false; };
+  Request request = {"rollback " + words, nullptr, AllServices()};
+  request.predict =
+      std::bind_front(PredictRollback, std::cref(project), command);
+  if (project.open_commands == 0) {
+    specification::Project rules = history.rules;
+    if (command(rules) != specification::kSucceeded ||
+        !IsRestorable(project, rules)) {
+      m.checks.Always("a rollback needs an earlier version",
+                      !m.Succeeds(request.line), m.last_output);
+      return false;
+    }
+    request.effect = [target = StateOf(rules)](State& state) {
+      state = target;
+    };
+    request.services = Differences(project.state, StateOf(rules));
     // The restart of a pod is a revision with the same release.
     for (const auto& [name, service] : rules.services) {
       if (history.rules.Has(name) && service.exists &&
           service.revision().definition !=
               history.rules.services.at(name).revision().definition)
-        change.services.insert(name);
+        request.services.insert(name);
     }
-  } else {
-    change.facts |= kMissing;
   }
-  // A rollback may take a service from its volume.
-  for (const State& from : project.possible) {
-    for (const State& to : is_known ? std::set{target} : project.possible)
-      change.facts |= If(project.DropsMount(from, to), kLosesData);
+  if (m.is_authorized()) {
+    history.may_roll_back = true;
+    history.may_name_version |= names_version;
   }
-  Apply(m, project, change);
+  return Apply(m, project, request);
 }
 
-bool RollBackProject(Model& m) {
+bool RollBackAny(Model& m) {
   Project& project = m.AnyProject();
-  if (project.is_group) return false;
-  RollBack(m, project, project.name,
-           [](auto& rules) { return rules.RollBack(); });
-  return true;
+  if (!project.is_group) RollBackProject(m, project);
+  return !project.is_group;
 }
 
 bool RollBackService(Model& m) {
@@ -395,7 +347,8 @@ bool Regret(Model& m) {
   if (project.is_group || project.open_commands > 0) return false;
   State file = project.state;
   const std::string name = m.OneOf<std::string>({"api", "db", "web"});
-  if (file.erase(name) == 0) return false;
+  if (file.erase(name) == 0 || (name == "api" && project.has_shared_path))
+    return false;
   // The storage is drawn as that of a database.
   State other;
   const int number = Renew(m, project, other, "db").container;
@@ -409,8 +362,7 @@ bool Regret(Model& m) {
   if (m.Chance(50)) {
     UndoUpgrade(m, project, project.IdOf(name));
   } else {
-    RollBack(m, project, project.name,
-             [](auto& rules) { return rules.RollBack(); });
+    RollBackProject(m, project);
   }
   return true;
 }
@@ -434,12 +386,55 @@ bool RollBackToNamedVersion(Model& m) {
 
 }  // namespace
 
-bool TakeDown(Model& m, Project& project) {
+bool Scale(Model& m, Project& project, const std::string& name, int count) {
   return Apply(
       m, project,
-      Predicted({"down " + project.name, [](State& state) { state.clear(); },
-                 AllServices(), UnlessDeployed(project)},
-                &specification::Project::Down));
+      Predicted({absl::StrCat("scale ", project.IdOf(name), " ", count),
+                 [=](State& state) {
+                   if (state.contains(name)) state[name].replicas = count;
+                 },
+                 {name}},
+                [=](auto& rules) { return rules.Scale(name, count); }));
+}
+
+bool Stop(Model& m, Project& project) {
+  return Apply(m, project,
+               Predicted({"stop " + project.name,
+                          [](State& state) {
+                            for (auto& each : state) each.second.replicas = 0;
+                          },
+                          AllServices()},
+                         &specification::Project::Stop));
+}
+
+// The numbers are those of the history, unless other work has changed that.
+bool Start(Model& m, Project& project) {
+  specification::Project rules = project.history.rules;
+  rules.Start();
+  const Effect effect = [&project, was_at_rest = project.open_commands == 0,
+                         started = StateOf(rules)](State& state) {
+    for (auto& [name, service] : state) {
+      if (service.replicas != 0) continue;
+      service.replicas = was_at_rest && project.commits.empty()
+                             ? started.at(name).replicas
+                             : Service::kAnyCount;
+    }
+  };
+  return Apply(m, project,
+               Predicted({"start " + project.name, effect, AllServices()},
+                         &specification::Project::Start));
+}
+
+bool TakeDown(Model& m, Project& project) {
+  return Apply(m, project,
+               Predicted({"down " + project.name,
+                          [](State& state) { state.clear(); }, AllServices()},
+                         &specification::Project::Down));
+}
+
+bool RollBackProject(Model& m, Project& project) {
+  return RollBack(m, project, project.name,
+                  [](auto& rules) { return rules.RollBack(); });
 }
 
 bool PromoteCanaries(Model& m, Project& project) {
@@ -448,8 +443,7 @@ bool PromoteCanaries(Model& m, Project& project) {
   for (const json::Value& app : all["apps"].items()) {
     if (app["canary"]["state"].AsString() != "held") continue;
     m.Completes(absl::StrCat("promote ", app["id"].AsString(),
-                             m.Chance(30) ? " --force" : ""),
-                FactsOf(m, project) | kMissing);  // It may promote itself.
+                             m.Chance(30) ? " --force" : ""));
     return true;
   }
   return false;
@@ -461,7 +455,7 @@ void UndoUpgrade(Model& m, Project& project, const std::string& id) {
 }
 
 void RedeemVersion(Model& m) {
-  if (m.Chance(50) || !Start(m)) RollBackToNamedVersion(m);
+  if (m.Chance(50) || !StartAny(m)) RollBackToNamedVersion(m);
 }
 
 std::vector<Step> ProjectSteps() {
@@ -469,13 +463,13 @@ std::vector<Step> ProjectSteps() {
       {"step-deploy", 8, [](Model& m) { return DeployEdit(m, nullptr, 0); }},
       {"step-deploy-defect", 5,
        [](Model& m) { return DeployEdit(m, nullptr, 100); }},
-      {"step-scale", 5, Scale},
+      {"step-scale", 5, ScaleAny},
       {"step-restart", 2, Restart},
-      {"step-stop", 1, Stop},
-      {"step-start", 6, Start},
+      {"step-stop", 1, StopAny},
+      {"step-start", 6, StartAny},
       {"step-down", 1, TakeAnyDown},
       {"step-cancel", 10, Cancel},
-      {"step-roll-back", 4, RollBackProject},
+      {"step-roll-back", 4, RollBackAny},
       {"step-roll-back-service", 3, RollBackService},
       {"step-roll-back-to", 1, RollBackToNamedVersion},
       {"step-project-job", 3,

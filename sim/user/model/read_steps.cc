@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/cli/workloads/task_selection.h"
+#include "sim/user/model/files.h"
 #include "sim/user/model/steps.h"
 
 namespace quorate::sim::stack::model {
@@ -93,10 +94,10 @@ class Reading {
       const auto is_named = [&](const Instance& each) {
         return each.app == app_ &&
                cli::OriginOf(TaskOf(each)).instance == cells[1] &&
-               each.host->ip() == cells[3];
+               each.host->ip() == cells[3] && HasImage(each, cells[2]);
       };
       if (cells[4] == "up")
-        Check("a container that is up has started on its host",
+        Check("a container that is up runs its image on its host",
               std::ranges::any_of(m_.stack.instances.history(), is_named));
       // Marathon may already miss the host.
       if (cells[4] == "up" || (cut_at_ && cells[3] == victim_->ip()))
@@ -129,6 +130,12 @@ class Reading {
   }
 
  private:
+  bool HasImage(const Instance& process, const std::string& image) const {
+    const Release& release = project_.releases.at(process.revision);
+    return release.is_built ||
+           image == ImageOf(project_, NameOf(app_), release);
+  }
+
   void Run(const std::string& command, bool follows = false) {
     const std::string line =
         absl::StrCat(command, " ",

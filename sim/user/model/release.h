@@ -20,6 +20,7 @@ enum class Storage {
   kVolumePerReplica,
   kImageVolume,  // Only the image's VOLUME asks for it.
   kPersistent,   // Only a group has this kind.
+  kSharedPath,   // Every host has it. A service never gains or loses this kind.
 };
 
 // The ways in which a program fails, and which the product claims to detect.
@@ -52,8 +53,9 @@ struct Release {
   }
   // Whether it is not replaced on the mere suspicion of its host.
   bool MayAwaitLostHost(int replicas) const {
-    return awaits_lost_host || (replicas == 1 && !is_app && !is_published() &&
-                                order != "start-first");
+    return awaits_lost_host || storage == Storage::kSharedPath ||
+           (replicas == 1 && !is_app && !is_published() &&
+            order != "start-first");
   }
   // Whether it is of no use without its main port. Otherwise a main port that
   // has never answered only gets a warning.
@@ -87,6 +89,11 @@ struct Release {
   bool has_file_secret = false;  // The masters store and collect its values.
   bool has_upload = false;
   bool upload_is_writable = false;
+  int upload = 0;  // The number in that file.
+  // It converts its volume to this format, and crashes on a later one.
+  int format = 0;
+  bool reads_db =
+      false;  // A job with long runs, which mounts the volume of db.
   bool is_built = false;   // The masters store its image.
   bool moves_tag = false;  // Only a digest leads back to its image.
   bool has_hooks = false;
@@ -97,7 +104,7 @@ struct Release {
   bool has_callers = false;
   bool has_metrics = false;  // It opens kMetricsPort at once.
   bool publishes_metrics = false;
-  bool ignores_stop = false;
+  bool ignores_stop = false;  // It works until it is killed, and then needs db.
   int host_port = 0;
   int memory_mb = 0;
   std::string avoided_host;

@@ -10,6 +10,7 @@
 #include "core/base/json/copy.h"
 #include "core/framework/history/entry_table.h"
 #include "sim/user/model/advice.h"
+#include "sim/user/model/files.h"
 #include "sim/user/model/observation.h"
 
 namespace quorate::sim::stack::model {
@@ -102,7 +103,7 @@ std::string CompareProblems(Model& m) {
   const bool lacks_host =
       std::ranges::any_of(m.stack.product.cluster.agents(), is_lost);
   // A drained host may be switched off.
-  if (lacks_host && (m.Obstructions() & kDrained) != 0) return "";
+  if (lacks_host && m.IsObstructed({Condition::kDrain})) return "";
   if (lacks_host != lists("host_down"))
     return lacks_host ? "a lost host is not listed"
                       : "a host is listed as down";
@@ -146,7 +147,7 @@ std::string CompareProblems(Model& m) {
 void RunRemedy(Model& m, absl::string_view remedy) {
   const std::vector<std::string> parts = absl::StrSplit(remedy, "'mesos ");
   if (parts.back().starts_with("volume delete"))
-    m.Run(parts.back().substr(0, parts.back().find('\'')), FactsOfAll(m));
+    m.Run(parts.back().substr(0, parts.back().find('\'')));
 }
 
 // These problems are true, and their remedies are beyond the model.
@@ -189,6 +190,21 @@ void AddRunning(const json::Value& tasks, std::set<std::string>& ids) {
         absl::StrContains(id, ".instance-"))
       ids.emplace(id);
   }
+}
+
+void CheckCurrentRow(Model& m, const Project& project,
+                     const Instance& process) {
+  const Release& release = project.releases.at(process.revision);
+  if (project.is_group || release.is_built) return;
+  const std::string image = ImageOf(project, NameOf(process.app), release);
+  const Exit exit = m.Run("history " + process.app);
+  for (const absl::string_view row : absl::StrSplit(exit.output, '\n')) {
+    if (absl::StrContains(row, " current "))
+      return m.checks.Always(
+          "the current row of a history has the image that runs",
+          absl::StrContains(row, image.substr(image.find('/') + 1) + " "), row);
+  }
+  m.checks.Always("a history has a current row", false, exit.output);
 }
 
 }  // namespace
@@ -283,7 +299,7 @@ void CheckHistory(Model& m) {
   const io::Instant began = m.now();
   const auto events = ReadHistory(stack.mesos, "admin");
   m.checks.WhenCalm("the history can be read", began,
-                    events || FactsOfJobs(m) != 0);
+                    events || LacksChronos(m));
   if (!events) return;
   for (const json::Value& old : std::exchange(m.shown_events, *events))
     m.checks.Always("the history keeps its events", IsKept(old, *events),
@@ -331,14 +347,19 @@ void CheckPages(Model& m) {
     const json::Value page =
         json::Parse(stack.mesos.Master(request).value_or(""))
             .value_or(json::Value());
-    std::map<std::string, int64_t> shown;
+    std::map<std::string, json::Value> shown;
     for (const json::Value& each : page["rows"][size_t{0}]["services"].items())
-      shown[NameOf(each["id"].AsString())] = each["instances"].AsInt();
+      shown[NameOf(each["id"].AsString())] = each;
     for (const auto& [name, service] : project.state) {
-      if (!IsOptional(name))
-        m.checks.Always("the page of a project shows its services",
-                        shown.contains(name) && shown[name] == service.replicas,
-                        project.IdOf(name));
+      if (IsOptional(name)) continue;
+      const Instances::List live = m.programs.Live(project.IdOf(name));
+      m.checks.Always("the page of a project shows its services",
+                      shown[name]["instances"].AsInt(-1) == service.replicas &&
+                          (!project.steady.contains(name) ||
+                           shown[name]["running"].AsInt() == std::ssize(live)),
+                      project.IdOf(name), ": ", json::ToText(shown[name]));
+      if (project.steady.contains(name) && !live.empty())
+        CheckCurrentRow(m, project, *live[0]);
     }
   }
 }

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "glog/logging.h"
+#include "sim/user/model/causes.h"
 #include "sim/user/model/events.h"
 #include "sim/user/model/phases.h"
 #include "sim/user/model/slow_steps.h"
@@ -23,45 +24,52 @@ struct Subject {
   const char* name;
   uint64_t percent;  // The share of the plans that have some of its steps.
   std::vector<Step> (*steps)();
+  bool suits_second_user = false;
 };
 
-constexpr Subject kSubjects[] = {{"projects", 90, ProjectSteps},
-                                 {"volumes", 60, VolumeSteps},
-                                 {"secrets", 25, SecretSteps},
-                                 {"jobs", 25, JobSteps},
+constexpr Subject kSubjects[] = {{"projects", 90, ProjectSteps, true},
+                                 {"volumes", 60, VolumeSteps, true},
+                                 {"secrets", 25, SecretSteps, true},
+                                 {"jobs", 25, JobSteps, true},
                                  {"faults", 70, FaultSteps},
-                                 {"hosts", 40, HostSteps},
+                                 {"hosts", 40, HostSteps, true},
                                  {"masters", 20, MasterHostSteps},
                                  {"reverts", 10, RevertSteps},
                                  {"users", 25, UserSteps},
-                                 {"administration", 40, AdminSteps},
-                                 {"mistakes", 80, MistakeSteps},
+                                 {"administration", 40, AdminSteps, true},
+                                 {"mistakes", 80, MistakeSteps, true},
                                  {"cluster backups", 25, ClusterBackupSteps},
-                                 {"commits", 30, CommitSteps},
-                                 {"zookeeper", 100, ZooKeeperSteps}};
+                                 {"commits", 30, CommitSteps, true},
+                                 {"zookeeper", 100, ZooKeeperSteps},
+                                 {"laws", 60, LawSteps}};
 
-// How often each kind of step has met each state of the projects.
-using Pairs = std::map<std::pair<std::string, Facts>, uint64_t>;
+bool IsNoFault(const Subject& subject) { return subject.steps != FaultSteps; }
 
-Facts LookAround(Model& m) {
-  Facts state = m.Obstructions() | If(!m.checks.is_calm(), kFault) |
-                If(m.stack.faults.lasting().has_value(), kNeedsLost);
+// How often each kind of step has met each state of the cluster.
+using Pairs = std::map<std::pair<std::string, std::vector<bool>>, uint64_t>;
+
+std::vector<bool> LookAround(Model& m) {
+  using enum Condition;
   for (Project& project : m.projects) {
-    if (project.open_commands > 0 && !Observe(m, project)) state |= kDeploying;
-    state |= If(project.IsDefective(project.state) || !project.ailing.empty(),
-                kDefect);
+    if (project.open_commands > 0) Observe(m, project);
   }
+  m.evidence.Collect();
+  std::vector<bool> state = {m.checks.is_calm()};
+  for (const Condition each : {kDeployment, kTransfer, kJobRun, kDefect,
+                               kLostParty, kDrain, kNoSecret, kNoRegistry})
+    state.push_back(m.evidence.Since(m.now(), {each}));
   return state;
 }
 
 // Each kind draws as many lots as its weight says, and the lowest lot wins. A
 // kind that has already met the present state has a handicap.
-void TakeStep(Model& m, int number, bool is_frozen, Pairs& pairs) {
-  const auto random = m.stack.world.NewRandom(absl::StrCat("step ", number));
-  const Facts state = LookAround(m);
+void TakeStep(Model& m, const std::string& name,
+              bool (*is_allowed)(const Subject&), Pairs& pairs) {
+  const auto random = m.stack.world.NewRandom(name);
+  const std::vector<bool> state = LookAround(m);
   std::map<uint64_t, Step> by_lot;
   for (const Subject& subject : kSubjects) {
-    if (is_frozen && subject.steps == FaultSteps) continue;
+    if (!is_allowed(subject)) continue;
     for (const Step& step : subject.steps()) {
       const uint64_t weight = m.stack.plan.at(step.knob);
       if (weight == 0) continue;
@@ -79,8 +87,32 @@ void TakeStep(Model& m, int number, bool is_frozen, Pairs& pairs) {
     CountJudged(m.stack.world, kStepIsTaken, false);
     break;
   }
-  m.stack.world.RunFor(
-      m.Draw(0, m.Chance(m.is_short() ? 90 : 70) ? 1500 : 15000) * 1ms);
+}
+
+// Once the work of a command is under way, a second user may take steps. The
+// first command stands still meanwhile, as after Ctrl-Z.
+void LetSecondUserWork(Model& m, Pairs& pairs) {
+  using enum Condition;
+  const auto has_arrived = [](const Project& project) {
+    return project.requests.empty() || project.requests.back().commits > 0;
+  };
+  if (m.awaited_command().empty() || m.overlaps() ||
+      !m.Has("second user", m.Knob("steps-second-user")) ||
+      !std::ranges::all_of(m.projects, has_arrived) ||
+      !(m.awaited_command().starts_with("drain") ||
+        m.evidence.Now({kDeployment, kTransfer},
+                       CommandLine(m, m.awaited_command()).scope)))
+    return;
+  const int count = 1 + static_cast<int>(m.random().Split("second")->Below(3));
+  m.Interject([&] {
+    for (int i = 0; i < count; ++i) {
+      TakeStep(
+          m,
+          absl::StrCat("second step ", i, " at ",
+                       m.stack.world.elapsed() / 1ms),
+          [](const Subject& each) { return each.suits_second_user; }, pairs);
+    }
+  });
 }
 
 // The plan's random faults last for at most its fault phase in each round.
@@ -111,7 +143,11 @@ void RunRound(Model& m, int first, Pairs& pairs) {
     }
     if ((steps >> number & 1) == 0) continue;
     if (has_faults) stack.faults.BeginOperation();
-    TakeStep(m, number, is_frozen, pairs);
+    TakeStep(
+        m, absl::StrCat("step ", number),
+        is_frozen ? IsNoFault : [](const Subject&) { return true; }, pairs);
+    stack.world.RunFor(
+        m.Draw(0, m.Chance(m.is_short() ? 90 : 70) ? 1500 : 15000) * 1ms);
     stack.faults.EndOperation();
     has_faults &= m.now() < end_of_faults;
     begin("pause ", number);
@@ -156,6 +192,12 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
   add({"steps-advice", Kind::kOption, random.Split("advice")->Below(2), 0, 1});
   add({"steps-ambush", Kind::kOption, 30 * random.Split("ambush")->Below(3), 0,
        100});
+  add({"steps-laws", Kind::kOption,
+       15 + 15 * random.Split("laws' share")->Below(3), 0, 100});
+  add({"steps-second-user", Kind::kOption,
+       15 * random.Split("second user")->Below(3), 0, 100});
+  add({"steps-programs", Kind::kOption, random.Split("programs")->Below(4) != 0,
+       0, 1});
   add({"steps-variants", Kind::kOption, 1, 0, 1});
   add({"steps-freeze", Kind::kOption, 1, 0, 1});
   add({"steps-ports", Kind::kOption, 1, 0, 1});
@@ -189,6 +231,7 @@ void RunSteps(World& world, const Plan& knobs) {
   CheckRegistrations(model);
   SetUp(model);
   Pairs pairs;
+  stack.mesos.on_wait = [&] { LetSecondUserWork(model, pairs); };
   for (int first = 0; plan.at("steps") >> first != 0; first += kRoundSteps) {
     RunRound(model, first, pairs);
     if (model.is_outdated) return;

@@ -12,15 +12,12 @@ namespace quorate::sim::stack::model {
 namespace {
 
 // Runs a command that gives new processes `value`, or no value if that is 0.
-Exit SetValue(Model& m, Secret& secret, int value, const std::string& line,
-              Facts facts = 0) {
+Exit SetValue(Model& m, Secret& secret, int value, const std::string& line) {
   if (m.is_authorized() && value != 0)
     secret.valid_until[value] = io::Instant::max();
-  const Exit exit =
-      m.Run(line, facts | If(!secret.is_known, kMissing | kExists),
-            absl::StrCat(value));
+  const Exit exit = m.Run(line, absl::StrCat(value));
   if (!m.is_authorized()) return exit;
-  if (!exit.status.ok() && CauseOf(exit).is_refusal) return exit;
+  if (m.was_refused) return exit;
   // A request that has failed may still overtake a later one.
   secret.is_known = secret.is_known && exit.status.ok();
 
@@ -52,9 +49,9 @@ bool ReplaceSecret(Model& m) {
   if (m.Chance(40)) m.Succeeds("secret rekey");
   if (m.Chance(40)) {
     SetValue(m, secret, former, undo);
+    m.checks.Always("a replaced secret can be restored", !m.was_refused, undo);
   } else if (m.Chance(60) && m.Succeeds("secret purge " + name)) {
-    m.checks.Always("a purged value is gone", !m.Succeeds(undo, kMissing),
-                    undo);
+    m.checks.Always("a purged value is gone", !m.Succeeds(undo), undo);
   }
   return true;
 }
@@ -99,20 +96,13 @@ bool DeleteSecret(Model& m) {
   const Project& users = m.ProjectOf(project);
   const bool forces = m.Chance(60);
   const bool is_used = IsUsed(users);
-  const bool was_used = std::ranges::any_of(
-      users.releases, [](const auto& each) { return each.second.has_secret; });
   const Exit exit = SetValue(
-      m, secret, 0, "secret delete " + name + (forces ? " --force" : ""),
-      If(was_used && !forces, kInUse) | FactsOfJobs(m));
+      m, secret, 0, "secret delete " + name + (forces ? " --force" : ""));
   if (is_used && !forces)
-    m.checks.Always("a secret in use is not deleted silently",
-                    !exit.status.ok() ||
-                        absl::StrContains(exit.output, "warning") ||
-                        absl::StrContains(
-                            exit.output, "not all apps and jobs were searched"),
+    m.checks.Always("only --force deletes a secret in use", !exit.status.ok(),
                     exit.output);
   if (!m.is_authorized()) return true;
-  m.Obstruct(kNoSecret, [&m, &secret, name] {
+  m.Obstruct(Condition::kNoSecret, [&m, &secret, name] {
     if (!secret.is_known) {
       secret.is_known = true;
       SetValue(m, secret, NextValue(secret), "secret set " + name);

@@ -1,12 +1,11 @@
 // The steps of a run: what the user does, and what goes wrong. A step takes any
 // object of the model that fits, in whatever state that is.
 //
-//   bool Scale(Model& m) {
+//   bool Restart(Model& m) {
 //     Project& project = m.AnyProject();
-//     const std::string name = m.AnyService(project);
-//     if (name.empty()) return false;
-//     Apply(m, project, {"scale " + project.IdOf(name) + " 2", effect,
-//     {name}}); return true;
+//     if (project.state.empty()) return false;
+//     Apply(m, project, {"restart " + project.name, effect, AllServices()});
+//     return true;
 //   }
 
 #ifndef QUORATE_SIM_USER_MODEL_STEPS_H_
@@ -42,10 +41,11 @@ std::vector<Step> UserSteps();
 std::vector<Step> AdminSteps();
 std::vector<Step> MistakeSteps();
 std::vector<Step> ZooKeeperSteps();
+std::vector<Step> LawSteps();
 
 // A restore and a revert take Marathon and Chronos back to an earlier moment.
 struct Moment {
-  Facts facts;
+  bool is_sound;
   decltype(Followed::releases) commits;
 };
 bool MayGoBack(Model& m);
@@ -60,8 +60,16 @@ void MayRevertAnyDisks(Model& m, int step);
 // Lets steps-skip-days pass after the last audit.
 void SkipDays(Model& m);
 
-// The phases use these parts of the steps.
-bool TakeDown(Model& m, Project& project);  // The result is that of Apply.
+// Uses what had to outlast the retention periods that have passed.
+void UseWhatWasKept(Model& m);
+
+// The phases and the laws use these parts of the steps. The results of the
+// first five are those of Apply.
+bool Scale(Model& m, Project& project, const std::string& name, int count);
+bool Stop(Model& m, Project& project);
+bool Start(Model& m, Project& project);
+bool TakeDown(Model& m, Project& project);
+bool RollBackProject(Model& m, Project& project);
 void StallMarathons(Model& m, io::Duration time);
 bool PromoteCanaries(Model& m, Project& project);
 // If `is_agent_sound`, the process must return although the cluster is not
@@ -75,9 +83,11 @@ bool ReadFromProcess(Model& m, bool cuts_power);
 void RedeemData(Model& m);
 void RedeemVersion(Model& m);
 void UndoUpgrade(Model& m, Project& project, const std::string& id);
-void RunRebalance(Model& m, const std::string& line, Facts facts);
+void RunRebalance(Model& m, const std::string& line);
 // The volume may return to its latest backup, on another host.
 void PermitRestoreOfLost(Model& m, Volume& volume);
+// Each of the project's volumes may return to its latest backup.
+void PermitRestoreOf(Model& m, const Project& project);
 void ReplaceReplica(Model& m, Volume& volume, bool forces);
 void CheckFileSecrets(Model& m);
 void CheckKeptBackups(Model& m);

@@ -130,6 +130,7 @@ void SkipDays(Model& m) {
     };
     return has(ending) == (days >= 6) && !has(lasting) ? "" : list;
   });
+  if (m.Knob("steps-laws") != 0) UseWhatWasKept(m);
 }
 
 }  // namespace quorate::sim::stack::model

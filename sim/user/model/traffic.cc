@@ -59,16 +59,15 @@ void Traffic::OnSteady(const Project& project, const std::string& service) {
     floors_[project.IdOf(service)] = {project.state.at(service).replicas};
 }
 
-void Traffic::OnRolling(const Project& project, const std::string& service) {
+void Traffic::OnRolling(const Project& project, const std::string& service,
+                        const State& next) {
   Floor& floor = floors_[project.IdOf(service)];
   if (floor.processes <= 0 || !project.state.contains(service))
     return Disturb(project.IdOf(service));
   const Service& before = project.state.at(service);
-  int least = before.replicas;
-  for (const State& next : project.possible)
-    least = std::min(least, next.contains(service)
-                                ? project.Remaining(before, next.at(service))
-                                : 0);
+  // An undo replaces the instances with the former settings.
+  const int least =
+      next.contains(service) ? project.Remaining(before, next.at(service)) : 0;
   floor = {floor.processes - (before.replicas - least), false};
   lost_.erase(project.IdOf(service));
 }
@@ -129,7 +128,7 @@ void Traffic::OnEnded(const Project& project, const Instance& instance) {
         floors_[app].processes > 0 && project.open_commands == 0 &&
         release.storage == Storage::kNone && !release.needs_own_host() &&
         !release.is_app && !project.HasWritten(release) &&
-        !project.MayHave([&](const std::string& name, const Service& each) {
+        !project.HasLately([&](const std::string& name, const Service& each) {
           return name == NameOf(app) &&
                  project.ReleaseOf(each).MayAwaitLostHost(each.replicas);
         });

@@ -33,9 +33,9 @@ class Traffic {
 
   // The service has all of its instances.
   void OnSteady(const Project& project, const std::string& service);
-  // A command replaces the service's instances in turn, and leaves it in one of
-  // the project's possible states.
-  void OnRolling(const Project& project, const std::string& service);
+  // A command replaces the service's instances in turn, and leads to `next`.
+  void OnRolling(const Project& project, const std::string& service,
+                 const State& next);
   // Until EndPlans, the steady services change only in a planned way: by a
   // drain or a shutdown, or by the correct file `next`.
   void Plan(const Project& project, const State& next, bool is_move = false);

@@ -46,8 +46,8 @@ bool EndAccountStep(Model& m) {
 }
 
 // A command that has failed may still take effect.
-Exit ChangeAccount(Model& m, const std::string& line, Facts facts = 0) {
-  Exit exit = m.Run(line, facts | If(!m.account.is_in_team, kMissing));
+Exit ChangeAccount(Model& m, const std::string& line) {
+  Exit exit = m.Run(line);
   if (!exit.status.ok()) m.account.is_in_team.reset();
   return exit;
 }
@@ -65,8 +65,7 @@ void EndLogins(Account& dana, bool surely,
 bool SetPassword(Model& m) {
   Account& dana = m.account;
   Exit exit = ChangeAccount(
-      m, dana.password.empty() ? "user add dana" : "user passwd dana",
-      If(dana.password.empty(), kExists));
+      m, dana.password.empty() ? "user add dana" : "user passwd dana");
   if (absl::StrContains(exit.output, "exists"))
     exit = ChangeAccount(m, "user passwd dana");
   const bool has_succeeded = exit.status.ok();
@@ -84,7 +83,7 @@ bool RemoveUser(Model& m) {
   Account& dana = m.account;
   if (dana.password.empty()) return false;
   m.checks.Always("the last administrator stays",
-                  !m.Succeeds("user remove admin", kMistake));
+                  !m.Try("user remove admin").status.ok());
   const bool is_removed = ChangeAccount(m, "user remove dana").status.ok();
   if (m.is_authorized())
     EndLogins(dana, is_removed, {&dana.password, &dana.session, &dana.token});
@@ -97,9 +96,7 @@ bool ChangeTeam(Model& m) {
   if (dana.password.empty()) return false;
   const bool joins = dana.is_in_team != true;
   if (joins) {
-    if (const Exit added = m.Run("team add ops", kExists);
-        !added.status.ok() && !CauseOf(added).is_refusal)
-      dana.is_in_team.reset();
+    if (!m.Succeeds("team add ops") && !m.was_refused) dana.is_in_team.reset();
   }
   if (ChangeAccount(m, joins ? "user set dana --team=ops" : "team remove ops")
           .status.ok())
@@ -163,8 +160,8 @@ bool StoreRegistryLogin(Model& m) {
   m.stack.product.remote.passwords["logins.test"] = "right";
   const std::string line = "registry login --username=u logins.test";
   m.checks.Always("a wrong registry login is refused",
-                  !m.Succeeds(line, kMistake, "wrong"));
-  m.Run(line, 0, "right");
+                  !m.Try(line, "wrong").status.ok());
+  m.Run(line, "right");
   return true;
 }
 

@@ -13,18 +13,6 @@
 namespace quorate::sim::stack::model {
 namespace {
 
-// Whether each other host may have a replica of that volume's service.
-Facts UnlessRoomFor(Model& m, const Volume& volume) {
-  const size_t replicas =
-      std::ranges::count_if(m.data.volumes, [&](const auto& each) {
-        return each.second.app == volume.app && each.second.replica > 0;
-      });
-  return If(
-      volume.replica > 0 && replicas + (m.stack.faults.lasting() ? 1 : 0) >=
-                                m.stack.product.cluster.agents().size(),
-      kNoRoom);
-}
-
 bool HasFound(const Volume& volume, size_t since, const Rows& rows) {
   return std::any_of(volume.found.begin() + static_cast<ptrdiff_t>(since),
                      volume.found.end(),
@@ -33,8 +21,8 @@ bool HasFound(const Volume& volume, size_t since, const Rows& rows) {
 
 // A refusal takes back what the user has permitted since `before`.
 bool CompletesOn(Model& m, Volume& volume, const Volume& before,
-                 const std::string& line, Facts facts) {
-  const bool has_completed = m.Completes(line, facts);
+                 const std::string& line) {
+  const bool has_completed = m.Completes(line);
   if (m.was_refused && volume.found.size() == before.found.size() &&
       volume.backups.size() == before.backups.size()) {
     volume.requested = before.requested;
@@ -43,11 +31,6 @@ bool CompletesOn(Model& m, Volume& volume, const Volume& before,
     volume.may_be_missing = before.may_be_missing;
   }
   return has_completed;
-}
-
-bool IsListed(Model& m, const std::string& app, const Backup& backup) {
-  const json::Value list = m.Ask("/v2/quorate/transfers" + app);
-  return absl::StrContains(json::ToText(list["backups"]), backup.id);
 }
 
 // The last command has restored `backup`, after a time without faults.
@@ -82,7 +65,8 @@ void CheckNamedMigration(Model& m, const Volume& volume, const Backup& backup) {
 
 // Runs a command that gives the volume one of `rows`. `backup` may be null.
 void SetBack(Model& m, Volume& volume, const std::string& flags, Rows rows,
-             Facts facts, const Backup* backup = nullptr) {
+             const Backup* backup = nullptr) {
+  const bool was_sound = IsSound(m, volume);
   const Volume before = volume;
   const bool is_latest = absl::StrContains(flags, "latest");
   const size_t backups = volume.backups.size();
@@ -96,11 +80,9 @@ void SetBack(Model& m, Volume& volume, const std::string& flags, Rows rows,
   const bool forces = m.Chance(volume.replica > 0 ? 80 : 20);
   if (!CompletesOn(m, volume, before,
                    absl::StrCat("volume restore ", volume.name, flags,
-                                forces ? " --force" : ""),
-                   facts | If(volume.replica > 0 && !forces, kLosesData) |
-                       (is_latest ? UnlessLatestIsClear(volume) : 0)))
+                                forces ? " --force" : "")))
     return;
-  if (backup != nullptr && facts == 0) CheckNamedMigration(m, volume, *backup);
+  if (backup != nullptr && was_sound) CheckNamedMigration(m, volume, *backup);
   if (!Inspect(m, volume)) return;
   for (size_t i = backups; is_latest && i < volume.backups.size(); ++i)
     rows.insert(volume.backups[i].rows.begin(), volume.backups[i].rows.end());
@@ -122,28 +104,18 @@ Backup AnyBackup(Model& m, const Volume& volume) {
   return volume.backups.back();
 }
 
-// A persistent volume's backups belong to one instance, and the volume may have
-// got another one since.
-Facts FactsOfFinding(const Volume& volume, const Backup& backup) {
-  return If(
-      volume.is_persistent && volume.found.size() > 1 && backup.id == "latest",
-      kNoVersion);
-}
-
 bool Restore(Model& m) {
   Volume* const volume = m.AnyVolume(HasBackup);
   if (volume == nullptr) return false;
   if (Project& project = m.ProjectOf(volume->app);
       project.state.contains(kMigration) && m.HasVariant("migration since", 50))
     RestartService(m, project, "restart " + project.IdOf(kMigration));
-  const Facts facts = FactsOf(m, *volume);
   const Backup backup = AnyBackup(m, *volume);
   // Marathon remembers the repository of the backups that it lists.
   const bool is_known = backup.id != "latest" && m.Has("remembered", 50);
   SetBack(m, *volume,
           absl::StrCat(is_known ? "" : kRepository, " --backup=", backup.id),
-          backup.rows, facts | FactsOfFinding(*volume, backup),
-          backup.id == "latest" ? nullptr : &backup);
+          backup.rows, backup.id == "latest" ? nullptr : &backup);
   return true;
 }
 
@@ -182,9 +154,8 @@ bool ShareVolumeRepositories(Model& m) {
   m.Note("another cluster backs its volumes up to the same location");
   m.data.other_cluster.back_up(/*names_cluster=*/m.Chance(70));
   if (m.Chance(50)) {
-    const Facts facts = FactsOf(m, *volume);
     SetBack(m, *volume, absl::StrCat(kRepository, " --backup=latest"),
-            LatestOf(*volume).rows, facts);
+            LatestOf(*volume).rows);
   } else if (back_up() && !volume->is_persistent) {
     m.checks.Always("a backup beside another cluster's names 'mesos restore'",
                     absl::StrContains(m.last_output, "'mesos restore'"),
@@ -200,7 +171,7 @@ void UndoRestore(Model& m, const std::vector<Volume*>& replicas) {
   const std::string line =
       m.last_output.substr(begin, m.last_output.find('\'', begin) - begin);
   const std::map<std::string, Volume> before = m.data.volumes;
-  if (!m.Completes(line, FactsOf(m, *replicas[0]))) return;
+  if (!m.Completes(line)) return;
   for (const Volume* each : replicas) {
     const Volume& former = before.at(each->name);
     m.checks.Always("the undo of a restore returns all replicas to their data",
@@ -254,7 +225,7 @@ bool RestoreService(Model& m) {
   for (auto& [name, each] : m.data.volumes) {
     if (each.app == app && each.replica > 0) replicas.push_back(&each);
   }
-  if (m.ProjectOf(app).MayHave(
+  if (m.ProjectOf(app).HasLately(
           [&](const std::string& name, const Service& each) {
             return name == NameOf(app) &&
                    m.ProjectOf(app).ReleaseOf(each).storage !=
@@ -267,15 +238,13 @@ bool RestoreService(Model& m) {
                           return each->writer->ended.has_value();
                         });
   const Backup backup = m.data.service_backups.at(app).back();
-  // Marathon does not list a backup that was cancelled at its last moment.
-  // After --all, it takes an unlisted id for one that needs a replica's name.
-  Facts facts =
-      FactsOf(m, *any) | If(!IsListed(m, app, backup), kNoVersion | kInUse);
-  Volume* const lost =
-      facts == 0 && is_whole ? LoseOtherReplica(m, replicas, backup) : nullptr;
-  facts |= If(lost != nullptr, kNeedsLost);
+  const bool was_at_rest = m.ProjectOf(app).open_commands == 0;
+  Volume* const lost = IsSound(m, *any) && is_whole
+                           ? LoseOtherReplica(m, replicas, backup)
+                           : nullptr;
   const bool is_off =
-      lost != nullptr || ((facts & kNeedsLost) != 0 && m.Has("off", 70));
+      lost != nullptr ||
+      (m.evidence.Now({Condition::kLostParty}, app) && m.Has("off", 70));
   std::map<std::string, size_t> findings;
   for (Volume* each : replicas) {
     findings[each->name] = each->found.size();
@@ -289,17 +258,12 @@ bool RestoreService(Model& m) {
   }
   if (!m.Completes(absl::StrCat("volume restore ", app, kRepository,
                                 " --no-all --backup=", backup.id,
-                                is_off ? " --host_is_off" : ""),
-                   facts | If(!is_whole, kMissing) |
-                       If(!m.ProjectOf(app).state.contains(NameOf(app)) ||
-                              (facts & kDeploying) != 0,
-                          kNoVersion | kMissing) |
-                       If(m.data.volumes.size() > replicas.size(), kInUse)))
+                                is_off ? " --host_is_off" : "")))
     return true;
   // Its former data must not return with its host.
   if (lost != nullptr && lost->writer->ended)
     lost->rows = lost->requested = {0};
-  if (is_whole && !is_off && (facts & kDeploying) == 0)
+  if (is_whole && !is_off && was_at_rest)
     CheckRestoredReplicas(m, replicas, backup, findings);
   return true;
 }
@@ -310,18 +274,16 @@ bool RestoreProject(Model& m) {
   if (any == nullptr || !m.is_authorized()) return false;
   const Project& project = m.ProjectOf(any->app);
   const Volume before = *any;
-  Facts facts = UnlessItHasVolumes(project);
-  for (auto& [name, each] : m.data.volumes) {
-    if (&m.ProjectOf(name) != &project) continue;
-    facts |= FactsOf(m, each) | If(each.replica > 0, kLosesData) |
-             UnlessLatestIsClear(each);
-    const bool was_given_up = each.may_be_given_up;
-    PermitRestoreOfLost(m, each);
-    each.may_be_given_up = was_given_up;
-  }
-  if (m.Completes("volume restore --backup=latest /" + project.name,
-                  facts | kNoVersion) &&
-      facts == 0 && !any->writer->ended)
+  const bool was_clear =
+      std::ranges::all_of(m.data.volumes, [&](const auto& each) {
+        const Volume& volume = each.second;
+        return &m.ProjectOf(volume.app) != &project ||
+               (IsSound(m, volume) && volume.replica == 0 &&
+                IsLatestClear(volume));
+      });
+  PermitRestoreOf(m, project);
+  if (m.Completes("volume restore --backup=latest /" + project.name) &&
+      was_clear && !any->writer->ended)
     m.checks.Always("the restore of a project has all of its volumes",
                     HasFound(*any, before.found.size(), any->requested),
                     any->name);
@@ -332,36 +294,26 @@ bool RestoreProject(Model& m) {
 // any other unless the user says that it is off.
 bool RestoreLostVolumes(Model& m) {
   const bool is_off = m.Chance(70);
-
-  Facts facts =
-      FactsOfAll(m) | If(m.stack.faults.lasting().has_value(), kNeedsLost);
   for (auto& [name, volume] : m.data.volumes) {
-    // One lost replica alone is set back only by force.
-    if (volume.writer->ended || !m.IsInTouch(*volume.writer->host))
-      facts |= If(volume.replica > 0, kLosesData) | UnlessLatestIsClear(volume);
     if (is_off && m.is_authorized() &&
         (volume.writer->ended || !m.IsInTouch(*volume.writer->host)))
       PermitRestoreOfLost(m, volume);
   }
-  m.Completes(
-      is_off ? "volume restore --lost --host_is_off" : "volume restore --lost",
-      facts);
+  m.Completes(is_off ? "volume restore --lost --host_is_off"
+                     : "volume restore --lost");
   return true;
 }
 
 bool RestoreUnderANewName(Model& m) {
   Volume* const volume = m.AnyVolume(HasBackup);
   if (volume == nullptr) return false;
-  Facts facts = FactsOf(m, *volume);
   Backup backup = AnyBackup(m, *volume);
-  facts |= FactsOfFinding(*volume, backup);
-  if (backup.id == "latest") facts |= UnlessLatestIsClear(*volume);
   const size_t backups = volume->backups.size();
   std::string name = absl::StrCat(volume->name, "-trial", m.Draw(0, 999999));
   const std::string line =
       absl::StrCat("volume restore ", volume->name, kRepository,
                    " --backup=", backup.id, " --as=", name);
-  if (!m.Completes(line, facts)) return true;
+  if (!m.Completes(line)) return true;
   for (size_t i = backups; backup.id == "latest" && i < volume->backups.size();
        ++i)
     backup.rows.merge(Rows(volume->backups[i].rows));
@@ -380,7 +332,7 @@ bool RestoreUnderANewName(Model& m) {
   }
   if (m.Has("again", 30))
     m.checks.Always("a restore under a new name overwrites no volume",
-                    !m.Succeeds(line + AnyForce(m), facts | kExists), name);
+                    !m.Succeeds(line + AnyForce(m)), name);
   return true;
 }
 
@@ -389,7 +341,6 @@ bool ReturnToCopy(Model& m) {
   if (m.Knob("steps-expiry") != 0) return false;
   Volume* const volume = m.AnyVolume();
   if (volume == nullptr) return false;
-  const Facts facts = FactsOf(m, *volume);
   const auto list_copies = [&] {
     std::vector<json::Value> all = m.Copies(volume->name);
     std::erase_if(all, [](const json::Value& each) {
@@ -411,8 +362,7 @@ bool ReturnToCopy(Model& m) {
                       !is_listed, id);
     return true;
   }
-  SetBack(m, *volume, " --copy=" + id, {*row},
-          facts | If(volume->replica > 0, kNoRoom));
+  SetBack(m, *volume, " --copy=" + id, {*row});
   return true;
 }
 
@@ -422,8 +372,11 @@ bool RestoreAfterLoss(Model& m) {
       [](const Volume& each) { return HasBackup(each) && each.replica == 0; });
   if (volume == nullptr || !m.is_authorized()) return false;
   const Host& host = *volume->writer->host;
-  const Facts facts = FactsOf(m, *volume);
-  const bool was_there = !volume->writer->ended && (facts & kTransfer) == 0;
+  const bool was_clear = IsSound(m, *volume) && IsLatestClear(*volume);
+  const bool was_there = !volume->writer->ended && !volume->may_be_missing &&
+                         m.checks.is_calm() &&
+                         !m.evidence.Now({Condition::kTransfer},
+                                         m.ProjectOf(volume->app).IdOf(""));
   const io::Instant lost_at = m.now();
   if (!m.stack.faults.IsLost(host)) {
     m.Note(host.name() + " is lost");
@@ -432,16 +385,15 @@ bool RestoreAfterLoss(Model& m) {
   }
   const std::string flags = absl::StrCat(kRepository, " --backup=latest");
   const size_t findings = volume->found.size();
-  SetBack(m, *volume, flags, LatestOf(*volume).rows, facts | kNeedsLost);
+  SetBack(m, *volume, flags, LatestOf(*volume).rows);
   if (was_there && !host.has_power())
     m.checks.Always("no restore passes over a silent host",
                     volume->found.size() == findings, volume->name);
-  m.Run("volume cancel " + volume->name, kMissing);
+  m.Run("volume cancel " + volume->name);
   volume->may_be_given_up = true;
-  SetBack(m, *volume, flags + " --host_is_off", LatestOf(*volume).rows,
-          facts | kTransfer);
-  if (!was_there || (facts | UnlessLatestIsClear(*volume)) != 0 ||
-      m.overlaps() || m.stack.product.hosts.Beside(host).size() > 1)
+  SetBack(m, *volume, flags + " --host_is_off", LatestOf(*volume).rows);
+  if (!was_there || !was_clear || m.overlaps() ||
+      m.stack.product.hosts.Beside(host).size() > 1)
     return true;
   m.checks.Await("the volume of a lost host is restored", 1min, [&] {
     return volume->found.size() > findings || !m.checks.HasOnlyFaultAt(lost_at)
@@ -454,33 +406,24 @@ bool RestoreAfterLoss(Model& m) {
 bool Move(Model& m) {
   Volume* const volume = m.AnyVolume();
   if (volume == nullptr) return false;
-  const Facts facts = FactsOf(m, *volume);
+  const bool was_sound = IsSound(m, *volume);
   const Instance& before = *volume->writer;
   const bool ran = HasWriter(m, *volume);
   const io::Instant began = m.now();
   if (m.is_authorized()) m.Disturb(volume->app);
   std::string line = "volume move " + volume->name + AnyForce(m);
   const Host& target = m.AnyHost();
-  const bool has_target = facts == 0 && ran && volume->replica == 0 &&
+  const bool has_target = was_sound && ran && volume->replica == 0 &&
                           &target != before.host && m.Has("target", 40);
   if (has_target) line += " --to=" + target.ip();
-  if (!m.Completes(line,
-                   facts | UnlessRoomFor(m, *volume) |
-                       If(!m.ProjectOf(volume->app).written_uploads.empty(),
-                          kLosesData) |
-                       If(has_target && m.stack.faults.IsLost(target),
-                          kNeedsLost | kNoRoom)) ||
-      !ran)
-    return true;
+  if (!m.Completes(line) || !ran) return true;
   m.checks.Always("after a move, the former writer has ended",
                   before.ended.has_value(), before.ToString());
-  if (facts != 0 || !before.ended) return true;
-  // That is the time for a stop, the copy of the last changes, and a start.
-  m.checks.WhenCalm("a move stops its service briefly", began,
-                    volume->writer->host != before.host &&
-                        (!has_target || volume->writer->host == &target) &&
-                        volume->writer->started <= *before.ended + 20s,
-                    volume->name);
+  m.checks.WhenCalm(
+      "a move takes a volume to its target", began,
+      !was_sound || (volume->writer->host != before.host &&
+                     (!has_target || volume->writer->host == &target)),
+      volume->name);
   return true;
 }
 
@@ -491,7 +434,7 @@ bool Import(Model& m) {
   const io::Instant began = m.now();
   if (m.Ask("/v2/quorate/imports" + name, "POST", "{}").is_null()) return true;
   m.has_transfers = true;
-  m.Obstruct(0, [&m, name, began] {
+  m.AtCheckpoint([&m, name, began] {
     json::Value transfer;
     m.checks.Await("an import ends", 15min, [&] {
       transfer = m.Ask("/v2/quorate/transfers" + name)["transfers"][size_t{0}];
@@ -523,28 +466,19 @@ bool DeleteVolume(Model& m) {
   Volume* const volume =
       m.AnyVolume([](const Volume& each) { return !each.is_persistent; });
   if (volume == nullptr || !m.is_authorized()) return false;
-  Project& project = m.ProjectOf(volume->app);
-  const Facts facts = FactsOf(m, *volume);
   const Instance& writer = *volume->writer;
-  const bool may_be_mounted =
-      !writer.ended ||
-      project.MayHave([&](const std::string& name, const Service&) {
-        return name == NameOf(volume->app);
-      });
-  const Exit exit = m.Run("volume delete " + volume->name,
-                          facts | If(may_be_mounted, kInUse));
+  const Exit exit = m.Run("volume delete " + volume->name);
   if (m.IsInTouch(*writer.host))
     m.checks.Always("a volume in use is not deleted",
                     !exit.status.ok() || writer.ended, exit.output);
-  if (!exit.status.ok() && CauseOf(exit).is_refusal) return true;
+  if (m.was_refused) return true;
   volume->is_scheduled = false;
-  if (exit.status.ok() && m.Succeeds("volume restore " + volume->name, facts))
+  if (exit.status.ok() && m.Succeeds("volume restore " + volume->name))
     return true;
   volume->may_be_missing = true;
   volume->requested.insert(0);
-  m.Obstruct(kDrained, [&m, volume] {
-    m.Run("volume restore " + volume->name, kMissing | kExists);
-  });
+  m.Obstruct(Condition::kDrain,
+             [&m, volume] { m.Run("volume restore " + volume->name); });
   return true;
 }
 
@@ -554,8 +488,7 @@ bool CancelTransfer(Model& m) {
     if (!each["finishedAt"].is_null()) continue;
     m.Succeeds(m.Chance(50)
                    ? absl::StrCat("volume cancel ", each["volume"].AsString())
-                   : absl::StrCat("operations cancel ", each["id"].AsString()),
-               kMissing);
+                   : absl::StrCat("operations cancel ", each["id"].AsString()));
     return true;
   }
   return false;
@@ -566,7 +499,7 @@ bool CancelTransfer(Model& m) {
 void ExpectLateEnd(Model& m, const Instance* replica) {
   if (m.was_refused) return;
   m.ProjectOf(replica->app).halfway.insert(NameOf(replica->app));
-  m.Obstruct(0, [&m, replica] {
+  m.AtCheckpoint([&m, replica] {
     m.stack.world.RunUntil([&] { return replica->ended.has_value(); }, 90s);
   });
 }
@@ -577,17 +510,13 @@ bool RestartReplica(Model& m) {
     return each.replica > 0 && !each.writer->ended;
   });
   if (volume == nullptr) return false;
-  const Facts facts = FactsOf(m, *volume);
   const Instances::List before = m.programs.Live(volume->app);
   const Instance* const former = volume->writer;
   const bool was_steady =
       m.ProjectOf(volume->app).steady.contains(NameOf(volume->app));
   const io::Instant began = m.now();
   if (m.is_authorized()) m.Disturb(volume->app);
-  if (!m.Completes("restart " + volume->name + AnyForce(m),
-                   facts | If((facts & (kDeploying | kNotRunning)) != 0 ||
-                                  !m.IsInTouch(*former->host),
-                              kMissing))) {
+  if (!m.Completes("restart " + volume->name + AnyForce(m))) {
     ExpectLateEnd(m, former);
     return true;
   }
@@ -614,11 +543,6 @@ void ReplaceReplica(Model& m, Volume& volume, bool forces) {
   const Volume before = volume;
   const io::Instant began = m.now();
   const Instances::List live = m.programs.Live(volume.app);
-  const bool is_last = std::ranges::none_of(live, [&](const Instance* each) {
-    return each != volume.writer && m.programs.Of(*each).works();
-  });
-  const bool has_primary =
-      m.ProjectOf(volume.app).releases.at(volume.writer->revision).has_primary;
   // Marathon has had the time to learn that.
   const bool is_long_last =
       !volume.writer->ended && m.stack.instances.last_change() < began - 25s &&
@@ -629,17 +553,6 @@ void ReplaceReplica(Model& m, Volume& volume, bool forces) {
                    (FailsCheck(m.programs.Of(*each).defect) &&
                     m.programs.Of(*each).since < began - 25s);
           });
-  // The process of a replica that was scaled away may still be stopping.
-  const bool is_scaled_away =
-      m.ProjectOf(volume.app)
-          .MayHave([&](const std::string& name, const Service& each) {
-            return name == NameOf(volume.app) && each.replicas < volume.replica;
-          });
-  const Facts facts = FactsOf(m, volume) |
-                      If(is_last || has_primary, kLosesData) |
-                      If(is_scaled_away || volume.writer->ended ||
-                             m.ProjectOf(volume.app).open_commands > 0,
-                         kMissing);
   if (m.is_authorized()) {
     m.Disturb(volume.app);
     volume.requested.insert(0);
@@ -647,8 +560,7 @@ void ReplaceReplica(Model& m, Volume& volume, bool forces) {
   }
   const size_t findings = volume.found.size();
   if (!CompletesOn(m, volume, before,
-                   "replace " + volume.name + (forces ? " --force" : ""),
-                   facts)) {
+                   "replace " + volume.name + (forces ? " --force" : ""))) {
     return ExpectLateEnd(m, before.writer);
   }
   m.checks.Always("a replaced replica starts empty",
@@ -678,6 +590,15 @@ void PermitRestoreOfLost(Model& m, Volume& volume) {
   volume.may_be_missing = volume.is_in_service_restore = true;
   volume.requested.insert(0);
   volume.requested.merge(rows);
+}
+
+void PermitRestoreOf(Model& m, const Project& project) {
+  for (auto& [name, each] : m.data.volumes) {
+    if (&m.ProjectOf(name) != &project) continue;
+    const bool was_given_up = each.may_be_given_up;
+    PermitRestoreOfLost(m, each);
+    each.may_be_given_up = was_given_up;
+  }
 }
 
 void RedeemData(Model& m) {
