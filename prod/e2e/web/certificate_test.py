@@ -16,15 +16,15 @@ class CertificateTest(acme_test.Cluster, fixture.WalkTest):
         login = (self.files / "admin/login").read_text().strip()
         self.walk("login", url=f"{self.cluster.access.url(self.base)}/",
                   password=login.partition(":")[2])
-        self.walk("appWithHostName", name=NAME, command=(
+        self.walk("appWithHostName", host=NAME, command=(
             f"exec {sys.executable} {acme_test.WEB} {self.folder} 1"))
         # The dialog has no check address, and no name server knows NAME.
         self.enable()
         first = self.await_served(self.first)
-        self.walk("certificateIsRenewed", name=NAME)
+        self.walk("certificateIsRenewed", host=NAME)
         self.await_served(self.first, other_than=first)
         self.pebble.names.target = "127.0.0.2"  # Nothing listens there.
-        self.walk("renewalFails", name=NAME)
+        self.walk("renewalFails", host=NAME)
 
 
 if __name__ == "__main__":

@@ -286,26 +286,28 @@ export const featureWalks = {
     await shoot("failed backup");
   },
 
-  async appWithHostName({ command, name }) {
+  async appWithHostName({ command, host }) {
     await visit("new");
     await fill("ID", "web");
     await fill("Command", command);
     await unfold("Ports");
-    await addRow("Ports", 1, { "Host names": name });
+    await addRow("Ports", 1, { "Host names": host });
     await press("JSON");
     const app = JSON.parse(await valueOf("JSON"));
     const labels = { ...app.labels, HAPROXY_0_PORT: "none", HAPROXY_0_ACME: "true" };
     await fill("JSON", JSON.stringify({ ...app, labels }));
     await press("Create");
+    await see("has a certificate, it has no HTTPS");
+    await press("Create anyway");
     await seeStatus(/Deploying|Running|Waiting/);
     await go("Certificates");
-    await see("Not issued", row(name));
+    await see("Not issued", row(host));
   },
 
-  async certificateIsRenewed({ name }) {
+  async certificateIsRenewed({ host }) {
     const expiry = async () => {
-      await see("Valid", row(name));
-      return Date.parse(await row(name).locator("time").getAttribute("datetime"));
+      await see("Valid", row(host));
+      return Date.parse(await row(host).locator("time").getAttribute("datetime"));
     };
     const first = await expiry();
     await shoot("issued certificate");
@@ -315,9 +317,9 @@ export const featureWalks = {
     }
   },
 
-  async renewalFails({ name }) {
-    await see(/connection refused|already due/, row(name));
-    await see("Expired", row(name));
+  async renewalFails({ host }) {
+    await see(/connection refused|already due/, row(host));
+    await see("Expired", row(host));
     await shoot("expired certificate");
   },
 };

@@ -6,7 +6,6 @@ import {
   card,
   exact,
   fill,
-  follow,
   go,
   group,
   leaving,

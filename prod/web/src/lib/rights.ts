@@ -100,6 +100,3 @@ export function acl(action: string): Need {
 export function overAll(need: Need): Need {
   return (granted) => (need(granted) === "some" ? "none" : need(granted));
 }
-
-export const useMayChange = (_: "app" | "job", id: string) => useMay(right("deploy", id));
-export const useAdministers = () => useMay(overAll(right("administer", APPS)));
