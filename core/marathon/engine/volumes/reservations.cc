@@ -122,7 +122,7 @@ void Reservations::Recover() {
     if (reservation.retained()) {
       retention_.Recover(reservation);
       if (!reservation.has_data && !InstanceOn(reservation))
-        doubtful_.try_emplace(id);
+        BeginDoubt(reservation);
     }
     Workload* workload = state.FindWorkload(reservation.spec_id);
     if (workload == nullptr) continue;
@@ -139,7 +139,7 @@ void Reservations::FollowDefinition(const Workload& workload) {
   for (const Reservation* each : all) {
     Reservation& reservation = state.reservations.at(each->id);
     if (!reservation.has_data && InstanceOn(reservation) == nullptr) {
-      doubtful_.try_emplace(reservation.id);
+      BeginDoubt(reservation);
     }
     if (BelongsTo(reservation, workload.active)) {
       retention_.End(reservation);
@@ -248,7 +248,7 @@ int Reservations::OnLaunch(const RunSpec& spec, const std::string& id,
   // A later launch has found the volumes in its offer.
   reservation.has_data = !added;
   reservation.spare = false;
-  doubtful_.erase(id);
+  EndDoubt(id);
   ++reservation.incarnation;
   context_.journal.Save(reservation);
   return reservation.incarnation;
@@ -275,7 +275,7 @@ void Reservations::OnStatus(const TaskStatus& status) {
     // The record is from a backup, and misses the launches since then.
     reservation.incarnation = parts->incarnation;
     reservation.resized = reservation.has_data = true;
-    doubtful_.erase(reservation.id);
+    EndDoubt(reservation.id);
     context_.journal.Save(reservation);
   }
   const Condition condition = ConditionOf(status.state());
@@ -289,7 +289,7 @@ void Reservations::OnStatus(const TaskStatus& status) {
   } else if (HasStarted(condition)) {
     reservation.has_data = true;
     context_.journal.Save(reservation);
-    doubtful_.erase(reservation.id);
+    EndDoubt(reservation.id);
   } else if (condition == Condition::kDropped ||
              condition == Condition::kError) {
     Release(reservation.id, "its first launch was refused");
@@ -348,6 +348,19 @@ void Reservations::OnOffered(Reservation& reservation, const AgentPtr& agent) {
   }
 }
 
+void Reservations::BeginDoubt(const Reservation& reservation) {
+  const auto [doubt, is_new] = doubtful_.try_emplace(reservation.id);
+  if (!is_new) return;
+  doubt->second.wanted_role = reservation.role;
+  demand_.Add(reservation.role);
+}
+
+void Reservations::EndDoubt(const std::string& id) {
+  const auto doubt = doubtful_.extract(id);
+  if (doubt && doubt.mapped().wanted_role)
+    demand_.Remove(*doubt.mapped().wanted_role);
+}
+
 void Reservations::CheckDoubtful(const OpenOffer& offer) {
   const io::Instant now = context_.clock.Now();
   std::vector<std::string> missing;
@@ -355,6 +368,7 @@ void Reservations::CheckDoubtful(const OpenOffer& offer) {
     const Reservation& reservation = context_.state.reservations.at(id);
     if (!IsFor(offer, reservation)) continue;
     if (HasVolumes(offer, id)) {
+      if (doubt.wanted_role) demand_.Remove(*doubt.wanted_role);
       doubt = {};
     } else if (!doubt.absent_since) {
       doubt.absent_since = now;
@@ -402,7 +416,7 @@ void Reservations::Release(const std::string& id, absl::string_view reason) {
   LOG(INFO) << "releasing the resources and volumes of " << id << " on "
             << it->second.agent->hostname << ": " << reason;
   SetGoal(id, Goal::kRelease);
-  doubtful_.erase(id);
+  EndDoubt(id);
   TrackReleased(it->second);
   Touch(it->second);
 }
@@ -454,7 +468,7 @@ absl::Status Reservations::Detach(const std::string& id, bool dry_run) {
   reservation.agent = std::make_shared<const Agent>(std::move(agent));
   // The caller has seen the volumes on the agent's disk.
   reservation.has_data = true;
-  doubtful_.erase(id);
+  EndDoubt(id);
   context_.journal.Save(reservation);
   return absl::OkStatus();
 }
@@ -572,7 +586,7 @@ void Reservations::Forget(const Reservation& reservation) {
     demand_.Revive(reservation.role);
     Touch(reservation);
   }
-  doubtful_.erase(reservation.id);
+  EndDoubt(reservation.id);
   if (context_.state.unrecorded.residents.erase(reservation.id) > 0)
     context_.journal.DeleteUnrecorded(reservation.id);
   context_.journal.Delete(reservation);

@@ -112,6 +112,8 @@ class Reservations {
   void OnAppDeleted(Reservation& reservation);
   void OnAgentGone(Reservation& reservation);
   void OnOffered(Reservation& reservation, const AgentPtr& agent);
+  void BeginDoubt(const Reservation& reservation);
+  void EndDoubt(const std::string& id);
   void CheckDoubtful(const OpenOffer& offer);
   void CheckReleased(const OpenOffer& offer);
   void SetGoal(const std::string& id, Goal goal);
@@ -129,8 +131,10 @@ class Reservations {
   // which offers have lacked it.
   std::map<std::string, std::map<std::string, std::optional<io::Instant>>>
       released_;
-  // The idle reservations without `has_data`, by id.
+  // The idle reservations without `has_data`, by id. Only an offer can show
+  // whether their volumes exist, so each asks for offers until one has them.
   struct Doubt {
+    std::optional<std::string> wanted_role;
     std::optional<io::Instant> absent_since;
     io::Timer revive;
   };
