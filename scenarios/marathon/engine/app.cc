@@ -94,13 +94,12 @@ std::string App::Path() const {
 }
 
 std::string App::Command() const {
-  return absl::StrCat(kTaskPrefix, starts_healthy ? "" : "touch sick; ",
-                      script);
+  return absl::StrCat("printenv MESOS_TASK_ID; ",
+                      starts_healthy ? "" : "touch sick; ", script);
 }
 
 std::string App::Variables() const {
-  return absl::Substitute("{'RELEASE':'$0','HEALTHY':'$1','READY':'$2'}",
-                          release, starts_healthy, starts_ready);
+  return absl::Substitute("{'REVISION':'$0','LISTENS':'$1'}", release, !is_pod);
 }
 
 std::string App::ToJson() const {

@@ -14,8 +14,6 @@ inline constexpr char kGroup[] = "/shop";
 inline constexpr char kForever[] = "sleep 1000000";
 // The registry has the tags 1 and 2 of this image.
 inline constexpr char kImage[] = "registry.test/app:";
-// Only the commands of tasks begin like this, and not those of their checks.
-inline constexpr char kTaskPrefix[] = "echo task; ";
 inline constexpr int kCheckIntervalSeconds = 2;
 
 enum class Check { kNone, kCommand, kHttp };
@@ -43,14 +41,13 @@ struct App {
 
   std::string id;
   int instances;
-  int release = 1;  // Its tasks have this in the variable RELEASE.
+  int release = 1;  // Its tasks have this in the variable REVISION.
   std::string script = kForever;
   // A pod has a second container. It uses only the labels, the memory, the
   // strategy, the constraints on the host and a persistent volume.
   bool is_pod = false;
-  // Whether a new task passes its health checks and its readiness check.
+  // Whether a new task passes its health checks.
   bool starts_healthy = true;
-  bool starts_ready = true;
   std::string image;
   std::string docker_fields;  // Each begins with a comma.
   std::vector<std::string> volumes;

@@ -1,4 +1,4 @@
-// The life of an app or pod: its changes, its checks, and the failures of its
+// The life of an app or pod: its versions, its checks, and the failures of its
 // tasks and hosts.
 
 #include <algorithm>
@@ -16,105 +16,6 @@ using absl::StrCat;
 
 // Only a task that ends by itself may delay the next launch.
 App WithLongBackOff(App app) { return app.Set("backoffSeconds", "250"); }
-
-void Scale(User& u, App& app, int count, const std::string& query) {
-  const size_t changes = u.tasks.changes();
-  const std::string step = StrCat("instances ", app.instances, " to ", count);
-  const size_t difference = std::abs(app.instances - count);
-  app.instances = count;
-  const std::string deployment = u.Put(app, query);
-  u.Disturb();
-  u.AwaitEnd(deployment);
-  u.Require(u.tasks.changes() == changes + difference,
-            "scaling starts or ends only the difference");
-  u.AwaitHistory(app.id, "scaled", step);
-}
-
-// `submit` replaces all instances, which must stay within the strategy.
-void Replace(User& u, const App& app, int least, int most,
-             const std::function<std::string()>& submit) {
-  const TaskList before = u.tasks.Running(app);
-  const size_t started = u.tasks.Started(app).size();
-  u.Bound(app, least, std::max(most, least + 1));
-  const std::string deployment = submit();
-  u.Disturb();
-  u.AwaitEnd(deployment);
-  u.Unbound();
-  u.Require(std::ranges::none_of(before, &Task::runs) &&
-                u.tasks.Started(app).size() == started + app.instances,
-            "each instance is replaced once");
-  u.AwaitHistory(app.id, "deployed");
-}
-
-App DrawPlainApp(User& u) {
-  App app("web", u.Draw(1, 4));
-  app.is_pod = u.Draw(0, 3) == 0;
-  if (!app.is_pod && u.Draw(0, 2) == 0) {
-    app.Service().HealthCheck(u.OneOf({Check::kNone, Check::kHttp}));
-  } else {
-    app.HealthCheck(u.OneOf({Check::kNone, Check::kCommand, Check::kHttp}));
-  }
-  if (u.Draw(0, 2) == 0) app.Label("QUORATE_INDEXED", "true");
-  return app;
-}
-
-// Changes one more field for a new release. Returns what the history must say.
-std::string Vary(User& u, App& app) {
-  const int field = u.Draw(0, 3);
-  if (field == 0) {
-    app.Set("mem", StrCat(16 + app.release));
-    return "mem ";
-  }
-  if (field == 1) {
-    app.Label("note", app.release);
-    return "new variables, new labels";
-  }
-  if (field == 2 && !app.is_pod) {
-    app.script = StrCat(kForever, app.release);
-    return "new command, new variables";
-  }
-  return "new variables";
-}
-
-void ChangeAnApp(User& u) {
-  App app = DrawPlainApp(u);
-  const double health = u.OneOf({0.0, 0.5, 0.75, 1.0});
-  const double over = u.OneOf({0.0, 0.5, 1.0});
-  const std::string query = u.Toss() ? kVerify : "";
-  u.Deploy(app.Strategy(health, over), query);
-  u.AwaitHistory(app.id, "created", StrCat(app.instances, " instance"));
-  std::vector<App> earlier;
-  for (int round = 2; round <= 5; ++round) {
-    const int least = static_cast<int>(std::ceil(app.instances * health));
-    const int most = static_cast<int>(app.instances * (1 + over));
-    const int action = u.Draw(0, 3);
-    if (action == 0) {
-      Scale(u, app, (app.instances + u.Draw(0, 3)) % 5 + 1, query);
-    } else if (action == 1 && !app.is_pod) {
-      // A service stops each instance before it starts the next.
-      const int kept = std::min(least, app.instances - !app.image.empty());
-      Replace(u, app, kept, std::max(most, least + 1), [&] {
-        return u.Submit("POST", app.Path() + "/restart" + query);
-      });
-      u.AwaitHistory(app.id, "changed", "restart");
-    } else if (action == 2 && !earlier.empty()) {
-      earlier.back().instances = app.instances;
-      app = earlier.back();
-      earlier.pop_back();
-      Replace(u, app, least, most, [&] {
-        return u.Submit("POST", "/v2/quorate/rollback" + app.id);
-      });
-    } else {
-      earlier.push_back(app);
-      app.release = round;
-      const std::string change = Vary(u, app);
-      Replace(u, app, least, most, [&] { return u.Put(app, query); });
-      u.AwaitHistory(app.id, "changed", change);
-    }
-    u.RequireDeployed(app);
-    u.Checkpoint();
-  }
-}
 
 // An old version stays for as long as an instance runs it.
 void KeepVersions(User& u) {
@@ -147,7 +48,7 @@ void KillTasks(User& u) {
   app.instances = 4;
   u.Deploy(app);
   if (u.world.failure()) return;
-  u.Require(!u.tasks.Started(app)[indexed ? 4 : 0]->runs(),
+  u.Require(!u.Started(app)[indexed ? 4 : 0]->runs(),
             "scaling down follows the indexes, or killSelection");
   for (int round = 0; round < 3; ++round) {
     const bool scales = u.Toss();
@@ -155,20 +56,22 @@ void KillTasks(User& u) {
     const Task& victim =
         indexed && scales ? u.TaskAt(app, app.instances) : u.AnyTask(app);
     if (indexed && scales) {
-      u.Refused("would still need index", "DELETE",
-                StrCat(app.Path(), "/tasks/", u.TaskAt(app, 1).id, query));
+      u.Refused(
+          "would still need index", "DELETE",
+          StrCat(app.Path(), "/tasks/", u.TaskAt(app, 1).task_id(), query));
     }
-    const size_t changes = u.tasks.changes();
-    u.Toss()
-        ? u.Accepted("DELETE", app.Path() + "/tasks/" + victim.id + query)
-        : u.Accepted("POST", "/v2/tasks/delete" + query,
-                     StrCat("{'ids':['", victim.id, "','", victim.id, "']}"));
+    const size_t changes = u.instances.changes();
+    u.Toss() ? u.Accepted("DELETE",
+                          app.Path() + "/tasks/" + victim.task_id() + query)
+             : u.Accepted("POST", "/v2/tasks/delete" + query,
+                          StrCat("{'ids':['", victim.task_id(), "','",
+                                 victim.task_id(), "']}"));
     u.Disturb();
     app.instances -= scales;
     u.Await([&] { return !victim.runs(); }, 30s, "a killed task ends");
     u.AwaitRunning(app);
     u.RequireDeployed(app);
-    u.Require(u.tasks.changes() == changes + (scales ? 1 : 2),
+    u.Require(u.instances.changes() == changes + (scales ? 1 : 2),
               "a kill ends one task, and replaces it unless it scales");
     u.AwaitHistory(app.id, "requested", "kill an instance");
     u.Checkpoint();
@@ -185,17 +88,14 @@ void BackOff(User& u) {
   app.Set("backoffSeconds", StrCat(delay)).Set("backoffFactor", StrCat(factor));
   u.Put(app.Set("maxLaunchDelaySeconds", StrCat(longest)));
   const auto await_round = [&](int round) {
-    u.Await(
-        [&] {
-          return std::ssize(u.tasks.Started(app)) >= round * app.instances;
-        },
-        40s, "a failed task is launched again");
-    u.Await([&] { return u.tasks.Count(app) == 0; }, 10s, "its tasks end");
+    u.Await([&] { return std::ssize(u.Started(app)) >= round * app.instances; },
+            40s, "a failed task is launched again");
+    u.Await([&] { return u.Count(app) == 0; }, 10s, "its tasks end");
   };
   for (int round = 1; round <= 4; ++round) {
     await_round(round + 1);
     if (u.world.failure()) return;
-    const TaskList all = u.tasks.Started(app);
+    const TaskList all = u.Started(app);
     const size_t next = round * app.instances;
     const auto wanted = std::chrono::milliseconds(std::lround(1000 * delay));
     u.RequireBetween(all[next]->started - *all[next - 1]->ended, wanted - 100ms,
@@ -208,17 +108,17 @@ void BackOff(User& u) {
                 queued["delay"]["timeLeftSeconds"].AsDouble() > delay - 4,
             "the queue shows the delay");
   u.Accepted("DELETE", StrCat("/v2/queue", app.id, "/delay"));
-  u.Await([&] { return u.tasks.Count(app) > 0; }, 3s, "a reset ends the delay");
+  u.Await([&] { return u.Count(app) > 0; }, 3s, "a reset ends the delay");
   await_round(6);
   app.script = kForever;
   u.Deploy(app, kForce);
 }
 
 void RequireOutput(User& u, const Task& task) {
-  u.AwaitHistory(task.app, "failed", task.agent->ip());
+  u.AwaitHistory(task.app, "failed", task.host->ip());
   const std::string path =
-      StrCat("/quorate/tasks/", task.id, "/stdout?offset=0");
-  u.Require(Mentions(u.Get(path)["data"], {"task"}),
+      StrCat("/quorate/tasks/", task.task_id(), "/stdout?offset=0");
+  u.Require(Mentions(u.Get(path)["data"], {task.task_id()}),
             "the output of a task that has ended can be read");
 }
 
@@ -230,8 +130,8 @@ void LimitFailures(User& u) {
     for (int i = 0; i < times; ++i) {
       u.AwaitRunning(app);
       const Task& task = u.AnyTask(app);
-      u.tasks.Crash(task);
-      u.AwaitShown(app, {"'taskId':'" + task.id, "TASK_FAILED"});
+      u.Crash(task);
+      u.AwaitShown(app, {"'taskId':'" + task.task_id(), "TASK_FAILED"});
       RequireOutput(u, task);
     }
   };
@@ -262,22 +162,22 @@ void FailHealthChecks(User& u) {
   io::Instant since = u.world.now();
   u.Deploy(app.HealthCheck(kind, limit));
   u.RequireEvent("add_health_check_event", {app.id}, since);
-  Task& task = u.AnyTask(app);
+  const Task& task = u.AnyTask(app);
   for (int lapse = 0; lapse < 3; ++lapse) {
-    task.SetHealthy(false);
+    SetHealthy(task, false);
     u.AwaitShown(app, {"'unhealthy':1", "1 instance is unhealthy"}, 3s);
     if (limit == 0) u.Checkpoint();
-    task.SetHealthy(true);
+    SetHealthy(task, true);
     u.AwaitShown(app, {"'healthy':2"}, 3s);
   }
   u.AwaitHistory(app.id, "check-failed");
   u.Checkpoint();
   u.Require(task.runs(), "failures that are not consecutive end no task");
   since = u.world.now();
-  task.SetHealthy(false);
+  SetHealthy(task, false);
   if (limit == 0) {
     u.RequireQuiet(20s, "a check without a limit ends no task");
-    task.SetHealthy(true);
+    SetHealthy(task, true);
     return u.AwaitRunning(app);
   }
   u.Await([&] { return !task.runs(); }, 20s, "an unhealthy task is killed");
@@ -288,7 +188,7 @@ void FailHealthChecks(User& u) {
        {"failed_health_check_event", "unhealthy_instance_kill_event"})
     u.RequireEvent(type, {task.instance_id()}, since);
   u.AwaitHistory(app.id, "unhealthy");
-  u.AwaitShown(app, {"'taskId':'" + task.id});
+  u.AwaitShown(app, {"'taskId':'" + task.task_id()});
   app.fields.erase("healthChecks");
   u.Deploy(app);
   u.RequireEvent("remove_health_check_event", {app.id}, since);
@@ -298,13 +198,13 @@ void FailHealthChecks(User& u) {
 void FailProbesWithoutAMaster(User& u) {
   App app("web", 2);
   u.Deploy(app.HealthCheck(Check::kHttp));
-  Task& task = u.AnyTask(app);
+  const Task& task = u.AnyTask(app);
   u.cluster.masters().front()->Kill();
   u.AwaitShown(app, {"not connected to a Mesos master", "being reconciled"});
-  task.SetHealthy(false);
+  SetHealthy(task, false);
   u.RequireQuiet(u.Draw(10, 30) * 1s, "no task ends without a master");
   const bool recovers = u.Toss();
-  task.SetHealthy(recovers);
+  SetHealthy(task, recovers);
   u.cluster.masters().front()->Restart();
   u.cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
   u.Await([&] { return !Mentions(u.Summary(app), {"reconciled"}); }, 1min,
@@ -313,35 +213,6 @@ void FailProbesWithoutAMaster(User& u) {
   u.Require(task.runs() == recovers,
             "failed probes count only while there is a master");
   u.AwaitRunning(app);
-}
-
-void AwaitReadiness(User& u) {
-  App app("web", u.Draw(1, 3));
-  const int uptime = u.OneOf({0, 12});
-  if (uptime > 0) app.Label("QUORATE_DEPLOY_MIN_UPTIME_SECONDS", uptime);
-  app.HealthCheck(u.OneOf({Check::kNone, Check::kHttp}));
-  u.Deploy(app.ReadinessCheck());
-  app.release = 2;
-  app.starts_ready = false;
-  const std::string deployment = u.Put(app, u.Toss() ? kVerify : "");
-  u.AwaitShown(app, {"not yet ready", StrCat("'running':", 2 * app.instances)});
-  int old = app.instances;
-  for (Task* task : u.tasks.Running(app, 2)) {
-    u.Checkpoint();
-    u.RequireQuiet(8s, "an upgrade waits for readiness");
-    u.Require(u.IsRunning(deployment), "a deployment waits for readiness");
-    const io::Instant since = u.world.now();
-    task->ready = true;
-    --old;
-    if (uptime > 0)
-      u.AwaitShown(app, {old == 0 ? "not yet up for 12 s" : "not yet"});
-    u.Await([&] { return u.tasks.Count(app, 1) == old; }, 20s,
-            "each ready instance replaces an old one");
-    u.RequireBetween(u.world.now() - since, uptime * 1s, uptime * 1s + 4s,
-                     "an instance counts after its minimum uptime");
-  }
-  u.AwaitEnd(deployment);
-  u.RequireDeployed(app);
 }
 
 void TimeALaunchOut(User& u) {
@@ -375,10 +246,9 @@ void AvoidASickAgent(User& u) {
   sim::AppendToFile(sick.files(), "/sick", "");
   u.Put(app);
   u.world.RunFor(40s);
-  u.Require(
-      u.tasks.Count(app) == app.instances && u.tasks.CountOn(app, sick) == 0,
-      "launches avoid an agent on which they keep failing");
-  u.Require(std::ssize(u.tasks.Started(app)) <= app.instances + 4,
+  u.Require(u.Count(app) == app.instances && u.CountOn(app, sick) == 0,
+            "launches avoid an agent on which they keep failing");
+  u.Require(std::ssize(u.Started(app)) <= app.instances + 4,
             "an agent gets only a few attempts");
   u.RequireQuiet(20s, "the app stays up");
 }
@@ -395,12 +265,12 @@ void LoseAHost(User& u) {
                  ",'expungeAfterSeconds':", expunge, "}"));
   u.Deploy(app);
   const Task& lost = u.AnyTask(app);
-  const std::string host = "host:" + lost.agent->ip();
-  const auto is_replaced = [&] { return u.tasks.Started(app).size() == 3; };
+  const std::string host = "host:" + lost.host->ip();
+  const auto is_replaced = [&] { return u.Started(app).size() == 3; };
   const auto is_listed = [&] {
-    return Mentions(u.Get("/v2/tasks"), {lost.id});
+    return Mentions(u.Get("/v2/tasks"), {lost.task_id()});
   };
-  u.Silence(*lost.agent, u.Toss());
+  u.Silence(lost.agent(), u.Toss());
   const bool early = u.plan.at("suspicion") != 0 && !waits && inactive == 0;
   u.world.RunFor(30s);
   u.Require(is_replaced() == early, "a suspected host is treated as asked");
@@ -423,71 +293,26 @@ void LoseAHost(User& u) {
   }
   u.Heal();
   u.AwaitRunning(app, 1min);
-  u.Require(u.tasks.Started(app).size() == 3, "a return starts no task");
-}
-
-// An instance on a silent host may work, so it ends only after it is replaced.
-void ProbeASilentHost(User& u) {
-  App app("web", u.agent_count());
-  u.Deploy(app.HealthCheck(Check::kHttp));
-  u.world.RunFor(15s);
-  const Task& task = u.AnyTask(app);
-  const int extent = u.Draw(0, 2);
-  if (extent == 0) {
-    u.CutMarathonFromAgents();
-    const TaskList working = u.tasks.Running(app);
-    u.world.RunFor(1min);
-    u.Require(std::ranges::all_of(working, &Task::runs),
-              "a Marathon that reaches no host ends no task that works");
-  } else if (extent == 1) {
-    u.Silence(*task.agent, /*power_off=*/false);
-    u.RequireQuiet(4s, "a short silence replaces nothing");
-  } else {
-    u.Silence(*task.agent, /*power_off=*/false);
-    u.AwaitShown(app, {"no response from " + task.agent->ip()}, 8s);
-    u.Await([&] { return u.tasks.Count(app) > app.instances; }, 25s,
-            "an instance whose host is silent is replaced");
-  }
-  u.Bound(app, app.instances, 2 * app.instances);
-  u.Heal();
-  u.world.RunFor(20s);
-  u.AwaitRunning(app, 1min);
-  u.Require(extent != 1 || task.runs(),
-            "an instance that answers again is kept");
-}
-
-// A new master is silent for ten minutes about an agent that died with the old.
-void LoseAHostWithTheMaster(User& u) {
-  App app("web", 2);
-  u.Deploy(app.HealthCheck(u.OneOf({Check::kNone, Check::kHttp})));
-  const bool is_noticed =
-      u.plan.at("suspicion") != 0 || app.fields.contains("healthChecks");
-  u.Silence(*u.AnyTask(app).agent, /*power_off=*/true);
-  u.RestartMaster();
-  if (u.Toss()) u.RestartMarathon();
-  u.Await([&] { return u.tasks.Count(app) == 2; }, is_noticed ? 100s : 700s,
-          "an instance that was lost in a failover is replaced");
-  u.Heal();
-  u.AwaitRunning(app, 1min);
+  u.Require(u.Started(app).size() == 3, "a return starts no task");
 }
 
 void WaitForAHost(User& u) {
   App app = WithLongBackOff(App("web", 2));
   u.Deploy(app.Set("unreachableStrategy", "'disabled'"));
   const Task& lost = u.AnyTask(app);
-  u.Silence(*lost.agent, /*power_off=*/false);
+  u.Silence(lost.agent(), /*power_off=*/false);
   u.RequireQuiet(2min, "no instance is replaced with the strategy disabled");
   u.AwaitShown(app, {"1 instance is unreachable"});
   u.Checkpoint();
   if (u.Toss()) {
     u.Heal();
     u.AwaitHistory(app.id, "returned");
-    u.AwaitHistory("host:" + lost.agent->ip(), "returned");
+    u.AwaitHistory("host:" + lost.host->ip(), "returned");
     u.AwaitRunning(app);
     return u.Require(lost.runs(), "an instance that returns is kept");
   }
-  u.Accepted("DELETE", StrCat(app.Path(), "/tasks/", lost.id));
-  u.Await([&] { return u.tasks.Count(app) == 3; }, 10s,
+  u.Accepted("DELETE", StrCat(app.Path(), "/tasks/", lost.task_id()));
+  u.Await([&] { return u.Count(app) == 3; }, 10s,
           "an unreachable instance is replaced on request");
   u.Disturb();
   u.Heal();
@@ -501,9 +326,9 @@ void CrashAContainer(User& u) {
   for (int round = 0; round < 2; ++round) {
     const Task& task = u.AnyTask(pod);
     if (u.Toss()) {
-      u.tasks.Crash(task);
+      u.Crash(task);
       u.AwaitHistory(pod.id, "failed", "main: ");
-      u.AwaitShown(pod, {"'taskId':'" + task.id});
+      u.AwaitShown(pod, {"'taskId':'" + task.task_id()});
       RequireOutput(u, task);
     } else {
       u.Accepted("DELETE", pod.Path() + "::instances/" + task.instance_id());
@@ -525,17 +350,17 @@ void PassTheGracePeriod(User& u, App app) {
       Mentions(u.Summary(app), {"'unhealthy':0"}) &&
           !Mentions(u.Get("/quorate/history?name=" + app.id), {"check-failed"}),
       "failures in the grace period are not reported");
-  for (Task* task : u.tasks.Running(app)) task->SetHealthy(true);
+  for (const Task* task : u.Running(app)) SetHealthy(*task, true);
   u.AwaitEnd(deployment, "succeeded", 5s);
   u.RequireDeployed(app);
   const io::Instant since = u.world.now();
-  Task& sick = u.AnyTask(app);
-  sick.SetHealthy(false);
+  const Task& sick = u.AnyTask(app);
+  SetHealthy(sick, false);
   u.Await([&] { return !sick.runs(); }, 3s, "a success ends the grace period");
   u.RequireEvent("unhealthy_instance_kill_event", {sick.instance_id()}, since);
-  u.Await([&] { return u.tasks.Count(app) == app.instances; }, 5s,
+  u.Await([&] { return u.Count(app) == app.instances; }, 5s,
           "an unhealthy task is replaced at once");
-  for (Task* task : u.tasks.Running(app)) task->SetHealthy(true);
+  for (const Task* task : u.Running(app)) SetHealthy(*task, true);
   u.AwaitRunning(app);
 }
 
@@ -564,68 +389,37 @@ void ShowCheckResults(User& u) {
     u.Deploy(app.Set("check", StrCat("{", kind.check,
                                      ",'intervalSeconds':2,'timeoutSeconds':1,"
                                      "'delaySeconds':0}")));
-    Task& task = u.AnyTask(app);
+    const Task& task = u.AnyTask(app);
     const auto await_result = [&](const std::string& result) {
       u.Await([&] { return Mentions(u.Get("/v2/tasks"), {result}); }, 5s,
               "a check's result is shown as " + result);
       u.Checkpoint();
     };
     await_result(kind.passed);
-    task.SetHealthy(false);
-    if (Mentions(u.Get("/v2/tasks"), {"'succeeded'"})) task.acceptor.reset();
+    SetHealthy(task, false);
+    if (task.server != nullptr && Mentions(u.Get("/v2/tasks"), {"'succeeded'"}))
+      task.server->Terminate();
     await_result(kind.failed);
     u.Require(task.runs(), "a general check ends no task");
-  }
-}
-
-// Among the changes that replace no instance, only scaling down succeeds while
-// the instances are unhealthy.
-void ChangeAnUnhealthyApp(User& u) {
-  App app = App("web", 3).Service().HealthCheck(Check::kHttp, 0);
-  u.Deploy(app);
-  int limit = 1;
-  for (const int difference : {0, u.Draw(-1, 1), u.Draw(-1, 1)}) {
-    const TaskList sick = u.tasks.Running(app);
-    for (Task* task : sick) task->healthy = false;
-    u.AwaitShown(app, {StrCat("'unhealthy':", app.instances)});
-    app.instances += difference;
-    if (difference == 0) app.Label("QUORATE_MAX_FAILURES", ++limit);
-    const std::string deployment = u.Put(app);
-    u.Disturb();
-    u.world.RunFor(40s);
-    u.Require(u.IsRunning(deployment) == (difference >= 0),
-              "a change waits for health, unless it scales down");
-    for (Task* task : sick) task->healthy = true;
-    u.AwaitEnd(deployment);
-    u.AwaitRunning(app);
-    u.Require(std::ranges::count_if(sick, &Task::runs) ==
-                  app.instances - std::max(difference, 0),
-              "such a change replaces no instance");
-    u.Checkpoint();
   }
 }
 
 }  // namespace
 
 std::vector<Operation> AppOperations() {
-  return {{"changes", ChangeAnApp},
-          {"versions", KeepVersions},
+  return {{"versions", KeepVersions},
           {"kills", KillTasks},
           {"back-off", BackOff},
           {"failure-limit", LimitFailures},
           {"health", FailHealthChecks},
           {"no-master", FailProbesWithoutAMaster},
-          {"readiness", AwaitReadiness},
           {"slow-launch", TimeALaunchOut},
           {"sick-agent", AvoidASickAgent},
           {"lost-host", LoseAHost},
-          {"silent-probes", ProbeASilentHost},
-          {"lost-in-failover", LoseAHostWithTheMaster},
           {"awaited-host", WaitForAHost},
           {"pod-failures", CrashAContainer},
           {"grace-period", StartSlowly},
-          {"checks", ShowCheckResults},
-          {"unhealthy-changes", ChangeAnUnhealthyApp}};
+          {"checks", ShowCheckResults}};
 }
 
 }  // namespace quorate::scenarios::engine

@@ -2,6 +2,7 @@
 // history tell what runs on the hosts, and a restart changes none of it.
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <string>
 
@@ -49,6 +50,13 @@ void Flatten(const json::Value& value, const std::string& path,
   if (!value.is_array() && !value.is_object()) out[path] = json::ToText(value);
 }
 
+// The other processes copy volumes, or belong to another framework.
+auto TasksIn(const sim::stack::Instances& instances) {
+  return instances.history() | std::views::filter([](const Task& each) {
+           return each.app.starts_with(kGroup);
+         });
+}
+
 int64_t CountOfKinds(const json::Value& history, const Texts& kinds) {
   int64_t count = 0;
   for (const json::Value& event : history["events"].items()) {
@@ -62,7 +70,8 @@ int64_t CountOfKinds(const json::Value& history, const Texts& kinds) {
 
 void User::Subscribe() {
   if (world.failure()) return;
-  stream_ = client.Subscribe(marathon.AwaitLeader().address(), "/v2/events");
+  stream_ = requests_.client.Subscribe(marathon.AwaitLeader().address(),
+                                       "/v2/events");
   parsed_bytes_ = 0;
   events_.clear();
   Await([this] { return !Events().empty(); }, 10s, "the event stream opens");
@@ -117,30 +126,30 @@ std::string User::CompareWithHosts() {
         listed[TextOf(main["containerId"])] = TextOf(instance["agentHostname"]);
     }
   }
-  for (const Task& task : tasks.all()) {
+  for (const Task& task : TasksIn(instances)) {
     // As in Marathon, the tasks of an app without a definition are not listed.
     if (!task.runs() ||
         !ItemWith(summaries, {task.app + "'", "'Stopping'"}).is_null())
       continue;
-    const auto entry = listed.extract(task.id);
-    if (!entry || entry.mapped() != task.agent->ip())
-      return StrCat(task.id, " runs on ", task.agent->ip(), " unlisted");
+    const auto entry = listed.extract(task.task_id());
+    if (!entry || entry.mapped() != task.host->ip())
+      return StrCat(task.task_id(), " runs on ", task.host->ip(), " unlisted");
   }
   return listed.empty() ? "" : listed.begin()->first + " does not run";
 }
 
 std::string User::CompareWithEvents() {
   std::map<std::string, const Task*> latest;
-  for (const Task& task : tasks.all()) latest[task.id] = &task;
+  for (const Task& task : TasksIn(instances)) latest[task.task_id()] = &task;
   const json::Value listed = Get("/v2/tasks")["tasks"];
   for (const auto& [id, task] : latest) {
     if (task->ended.value_or(task->started) < subscribed_at_ ||
-        std::ranges::count(once_silent_, task->agent) > 0)
+        std::ranges::count(once_silent_, task->host) > 0)
       continue;
     const std::string instance = task->instance_id();
     const json::Value status = LastEvent("status_update_event", {id + "'"});
     const json::Value change = LastEvent("instance_changed_event", {instance});
-    if (status["host"].AsString() != task->agent->ip() || change.is_null() ||
+    if (status["host"].AsString() != task->host->ip() || change.is_null() ||
         (status["taskStatus"].AsString() == "TASK_RUNNING") != task->runs())
       return StrCat("the last status of ", id, " is ", json::ToText(status));
     if (!task->runs()) continue;
@@ -160,7 +169,6 @@ std::string User::CompareWithEvents() {
 }
 
 std::string User::CompareWithHistory() {
-  if (!has_history_) return "";
   struct Counts {
     std::set<std::string> started;
     int64_t ended = 0;
@@ -168,9 +176,9 @@ std::string User::CompareWithHistory() {
     int64_t containers = 1;
   };
   std::map<std::string, Counts> apps;
-  for (const Task& task : tasks.all()) {
+  for (const Task& task : TasksIn(instances)) {
     Counts& counts = apps[task.app];
-    counts.started.insert(task.id);
+    counts.started.insert(task.task_id());
     counts.ended += !task.runs();
     counts.brief += task.ended && *task.ended - task.started < 20ms;
     if (!task.Variable("MARATHON_CONTAINER_ID").empty()) counts.containers = 2;
@@ -195,7 +203,7 @@ User::Shown User::ReadShown() {
                                std::end(kShownRoutes));
   for (const auto& [id, time] : deployments_)
     routes.insert("/v2/quorate/deployments/" + id);
-  for (const Task& task : tasks.all()) {
+  for (const Task& task : TasksIn(instances)) {
     routes.insert("/quorate/history?name=" + task.app);
     routes.insert(StrCat("/v2/apps", task.app, "/versions"));
     routes.insert("/v2/quorate/rollback" + task.app);
@@ -227,7 +235,7 @@ void User::Checkpoint() {
   if (restarts_->Below(100) >= plan.at("restarts")) return;
   world.RunFor(6s);  // The agents report their volumes every 5 s.
   const Shown before = ReadShown();
-  const size_t changes = tasks.changes();
+  const size_t changes = instances.changes();
   const uint64_t victim = silent_.empty() ? restarts_->Below(6) : 2;
   victim == 0   ? RestartMaster()
   : victim == 1 ? RestartAgent()
@@ -242,7 +250,7 @@ void User::Checkpoint() {
                                      : StrCat(now->first, " is ", now->second));
   };
   AwaitAgreement(difference, 20s, "a restart changes nothing that is shown");
-  Require(tasks.changes() == changes, "a restart starts and ends no task");
+  Require(instances.changes() == changes, "a restart starts and ends no task");
 }
 
 }  // namespace quorate::scenarios::engine

@@ -1,55 +1,43 @@
-// An app whose instances keep rows in volumes, and the rows that they must
-// find.
+// An app whose instance keeps rows in a volume, and the rows that it must find.
 
 #ifndef QUORATE_SCENARIOS_MARATHON_ENGINE_DATABASE_H_
 #define QUORATE_SCENARIOS_MARATHON_ENGINE_DATABASE_H_
 
-#include <set>
 #include <string>
 
 #include "scenarios/marathon/engine/user.h"
 
 namespace quorate::scenarios::engine {
 
+// The rows in the volume that `task` has at `path`. Writing is durable.
+std::string ReadRows(User& user, const Task& task,
+                     const std::string& path = "data");
+void WriteRows(User& user, const Task& task, const std::string& rows,
+               const std::string& path = "data");
+
 class Database {
  public:
-  enum class Kind {
-    kPersistent,
-    kPersistentPod,
-    kNamed,
-    kTwoNamed,
-    kReplicas,  // Each instance has a named volume of its own.
-  };
-  // The contents of each instance's volumes.
-  using Rows = std::multiset<std::string>;
+  enum class Kind { kPersistent, kPersistentPod, kNamed };
 
   // Deploys the app, and writes the first rows.
-  Database(User& user, Kind volumes, int instances = 1);
+  Database(User& user, Kind volume);
 
-  bool is_named() const { return kind >= Kind::kNamed; }
-  // The subject of transfers: the app, or its first named volume.
-  std::string Volume() const;
+  bool is_named() const { return kind == Kind::kNamed; }
   // Marathon's entries for the volumes of the group.
   json::Value Listed() const;
-  sim::AgentNode& Host() const { return *u_.AnyTask(app).agent; }
+  sim::AgentNode& Host() const { return u_.AnyTask(app).agent(); }
 
-  // Each instance replaces its rows.
-  void Write();
-  Rows Read() const;
-  // Waits for all instances, which must have the rows, and writes new ones.
+  // Waits for the instance, which must have the rows, and writes new ones.
   void Verify();
 
   const Kind kind;
-  App app;
-  Rows rows;
+  App app{"db"};
+  std::string rows;
 
  private:
   User& u_;
   int writes_ = 0;
 };
-
-// The sum of a resource that the agents have reserved for the role shop.
-double Reserved(User& user, const std::string& resource);
 
 }  // namespace quorate::scenarios::engine
 

@@ -1,7 +1,8 @@
 // Runs without random faults, which know exactly what must follow. A run either
 // draws steps on the model (sim/user/model), or takes one of the scripts here
-// through random settings. Swarm.Marathon has the concurrent requests and the
-// random faults, under which few of these promises could be judged.
+// through random settings. A script is only for what the model does not check.
+// Swarm.Marathon has the concurrent requests and the random faults, under which
+// few of these promises could be judged.
 
 #include <vector>
 
@@ -20,9 +21,8 @@ namespace model = sim::stack::model;
 std::vector<Operation> AllOperations() {
   std::vector<Operation> all;
   for (const auto list :
-       {AppOperations, DeploymentOperations, ModeOperations, ServiceOperations,
-        PlacementOperations, VolumeOperations, TransferOperations,
-        NetworkOperations, RecoveryOperations}) {
+       {AppOperations, ModeOperations, ServiceOperations, PlacementOperations,
+        VolumeOperations, NetworkOperations, RecoveryOperations}) {
     for (const Operation& operation : list()) all.push_back(operation);
   }
   return all;

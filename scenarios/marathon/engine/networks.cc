@@ -2,13 +2,11 @@
 // balancers, and how long it waits for them.
 
 #include <algorithm>
-#include <set>
 #include <string>
 #include <vector>
 
-#include "absl/strings/str_join.h"
 #include "scenarios/marathon/engine/user.h"
-#include "sim/world/script.h"
+#include "sim/world/containers.h"
 
 namespace quorate::scenarios::engine {
 namespace {
@@ -27,131 +25,6 @@ App Networked(const std::string& name, int instances = 1) {
       .Service()
       .Set("networks", StrCat("[{'name':'/shop/default','labels':{'aliases':'",
                               name, "-alias'}}]"));
-}
-
-std::string AddressOf(User& u, const Task& task) {
-  return u.remote.kernels[task.agent->name()].AddressOf(task.spec.id);
-}
-
-// A connection from `caller` to that name must be able to reach exactly
-// `tasks`.
-void AwaitRoute(User& u, const Task& caller, const std::string& name,
-                const TaskList& tasks) {
-  std::set<std::string> wanted;
-  for (const Task* task : tasks) wanted.insert(AddressOf(u, *task));
-  const sim::KernelNetwork& kernel = u.remote.kernels[caller.agent->name()];
-  u.Await(
-      [&] {
-        const std::set<std::string> found =
-            kernel.Resolve(name + ".default.shop.quorate.internal.");
-        return found == wanted ||
-               kernel.BackendsOf(absl::StrJoin(found, " ")) == wanted;
-      },
-      5s, StrCat(name, " leads to '", absl::StrJoin(wanted, " "), "'"));
-}
-
-void RouteToServices(User& u) {
-  EnableNetwork(u);
-  const App client = Networked("client");
-  App web = Networked("web", 2).HealthCheck(Check::kCommand, 0);
-  const bool indexed = u.Toss();
-  if (indexed) web.Label("QUORATE_INDEXED", "true");
-  u.AwaitEnd(u.PutProject({client, web}));
-  const Task& caller = u.AnyTask(client);
-  for (int round = 0; round < 4; ++round) {
-    const int action = u.Draw(0, 3);
-    if (action == 0) web.instances = u.Draw(2, 4);
-    if (action == 1) ++web.release;
-    if (action == 2) u.RestartMaster();
-    u.Deploy(web, u.Toss() ? kVerify : "");
-    TaskList serving = u.tasks.Running(web);
-    Task& sick = u.AnyTask(web);
-    if (action == 3) {
-      sick.SetHealthy(false);
-      std::erase(serving, &sick);
-    }
-    u.world.RunFor(3s);
-    u.Checkpoint();
-    for (const char* name : {"web", "web-alias"})
-      AwaitRoute(u, caller, name, serving);
-    for (int index = 1; indexed && index <= 4; ++index) {
-      AwaitRoute(u, caller, StrCat("web-", index),
-                 index <= web.instances ? TaskList{&u.TaskAt(web, index)}
-                                        : TaskList());
-    }
-    sick.SetHealthy(true);
-    u.AwaitRunning(web);
-  }
-  u.AwaitEnd(u.Submit("DELETE", web.Path()));
-  for (const char* name : {"web", "web-1"}) AwaitRoute(u, caller, name, {});
-}
-
-void RouteToThePrimary(User& u) {
-  EnableNetwork(u);
-  const App client = Networked("client");
-  App db = Networked("db", 3).NamedVolume("rows-{{.Task.Slot}}");
-  db.Label("QUORATE_INDEXED", "true").Label("QUORATE_PRIMARY_CHECK", "true");
-  db.Set("check",
-         "{'exec':{'command':{'shell':'test -e leads'}},'intervalSeconds':1,"
-         "'delaySeconds':0}");
-  u.AwaitEnd(u.PutProject({client, db}));
-  const Task& caller = u.AnyTask(client);
-  AwaitRoute(u, caller, "db", {});
-  const int first = u.Draw(0, 2);
-  Task* primary = nullptr;
-  // The former primary goes on claiming that it leads.
-  for (const int index : {first + 1, (first + 1) % 3 + 1}) {
-    primary = &u.TaskAt(db, index);
-    sim::AppendToFile(primary->agent->files(),
-                      primary->spec.directory + "/leads", "");
-    AwaitRoute(u, caller, "db", {primary});
-    u.Checkpoint();
-    AwaitRoute(u, caller, "db", {primary});
-    u.Require(
-        Mentions(ItemWith(u.Get("/v2/quorate/replicas" + db.id)["replicas"],
-                          {"'primary':true"}),
-                 {primary->id}),
-        "the latest primary is listed");
-  }
-  u.Refused("the latest data", "POST",
-            StrCat("/v2/quorate/replicas", db.id,
-                   "::replace?index=", primary->index()));
-}
-
-// A sidecar follows each new instance of the service whose network it shares.
-void FollowWithASidecar(User& u) {
-  EnableNetwork(u);
-  App owner = Networked("owner");
-  App sidecar = Networked("sidecar").DependOn(owner);
-  sidecar.docker_fields =
-      ",'parameters':[{'key':'network','value':'container:owner'}]";
-  const bool has_volume = u.Toss();
-  if (has_volume) sidecar.NamedVolume("rows");
-  u.AwaitEnd(u.PutProject({owner, sidecar}));
-  for (int round = 0; round < 3; ++round) {
-    const Task& before = u.AnyTask(sidecar);
-    const int action = u.Draw(0, 2);
-    if (action == 0) {
-      u.Accepted("DELETE", owner.Path() + "/tasks");
-    } else if (action == 1 && has_volume) {
-      u.world.RunFor(6s);
-      u.Accepted("POST", "/v2/quorate/transfers/shop/rows", "{'kind':'move'}");
-    } else {
-      App stopped = owner;
-      stopped.instances = 0;
-      u.Deploy(stopped);
-      u.AwaitShown(sidecar, {"whose network it shares"});
-      u.Put(owner);
-    }
-    u.Await([&] { return !before.runs(); }, 1min,
-            "a sidecar ends with its service");
-    u.world.RunFor(25s);
-    for (const App& app : {owner, sidecar}) u.AwaitRunning(app);
-    u.Require(u.AnyTask(sidecar).agent == u.AnyTask(owner).agent,
-              "a sidecar runs beside its service");
-    AwaitRoute(u, u.AnyTask(owner), "sidecar", {&u.AnyTask(owner)});
-    u.Checkpoint();
-  }
 }
 
 // A dependant starts when the name servers know its dependency.
@@ -179,7 +52,7 @@ void AwaitNameServers(User& u) {
       [&] {
         const int64_t barrier = report();
         if (u.world.now() - since >= lag) passed = barrier;
-        return u.tasks.Count(web, 2) > 0;
+        return u.Count(web, 2) > 0;
       },
       20s, "a dependant starts");
   const io::Duration wanted = std::min<io::Duration>(lag, 10s);
@@ -206,9 +79,9 @@ void AwaitBalancers(User& u) {
     const std::string deployment = u.Put(web);
     u.AwaitShown(web, {"1 instance is stopping"});
     const io::Instant since = u.world.now();
-    report("a", old.id);
+    report("a", old.task_id());
     u.world.RunFor(1s);
-    report("b", all_drop ? old.id : "none");
+    report("b", all_drop ? old.task_id() : "none");
     u.AwaitEnd(deployment);
     u.RequireBetween(old.ended.value_or(since) - since, all_drop ? 1s : 2500ms,
                      all_drop ? 1500ms : 4s, "a stop waits for the balancers");
@@ -225,12 +98,13 @@ void AnnounceAnAddress(User& u) {
   web.Label("QUORATE_DEPLOY_MIN_UPTIME_SECONDS", 40);
   web.docker_fields = ",'portMappings':[{'containerPort':80}]";
   const std::string deployment = u.PutProject({web});
-  u.world.RunUntil([&] { return !u.tasks.Started(web).empty(); }, 1min);
+  u.world.RunUntil([&] { return !u.Started(web).empty(); }, 1min);
   const Task& task = u.AnyTask(web);
-  task.sockets().listening.clear();
+  auto& listening = task.host->containers().sockets[task.spec.id].listening;
+  listening.clear();
   u.AwaitShown(web, {"'running':1"});
   for (const int port : {u.OneOf({81, 40000}), 80}) {
-    task.sockets().listening.push_back(port);
+    listening.push_back(port);
     u.Accepted("PUT", "/v2/quorate/balancers/a", "{'problems':[]}");
     u.world.RunFor(2s);
     u.Require(Mentions(u.Summary(web)["answersAt"], {"http://shop.test"}) ==
@@ -299,7 +173,7 @@ void GuardAHostPort(User& u) {
   web.Label("HAPROXY_GROUP", "none");
   web.Label("HAPROXY_0_BASIC_AUTH", "ann:$5$salt$" + std::string(43, 'a'));
   u.Deploy(web);
-  sim::KernelNetwork& kernel = u.remote.kernels[u.AnyTask(web).agent->name()];
+  sim::KernelNetwork& kernel = u.remote.kernels[u.AnyTask(web).host->name()];
   const json::Value tasks = u.Get(web.Path() + "/tasks");
   int port = 0;
   for (const json::Value& task : tasks["tasks"].items()) {
@@ -324,10 +198,11 @@ void GuardAHostPort(User& u) {
 }  // namespace
 
 std::vector<Operation> NetworkOperations() {
-  return {{"routes", RouteToServices},      {"primary", RouteToThePrimary},
-          {"sidecars", FollowWithASidecar}, {"name-servers", AwaitNameServers},
-          {"balancers", AwaitBalancers},    {"addresses", AnnounceAnAddress},
-          {"encryption", StartEncryption},  {"guarded-ports", GuardAHostPort}};
+  return {{"name-servers", AwaitNameServers},
+          {"balancers", AwaitBalancers},
+          {"addresses", AnnounceAnAddress},
+          {"encryption", StartEncryption},
+          {"guarded-ports", GuardAHostPort}};
 }
 
 }  // namespace quorate::scenarios::engine

@@ -1,12 +1,10 @@
-// Marathon after the loss of its framework, of a role, of its store, or of a
-// volume's directory.
+// Marathon after the loss of its framework, of a role, or of a volume's
+// directory.
 
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "core/framework/host/transfer.h"
-#include "core/marathon/state/storage/keys.h"
 #include "core/security/auth/config.h"
 #include "scenarios/marathon/engine/database.h"
 #include "scenarios/marathon/engine/user.h"
@@ -33,10 +31,10 @@ void TearDown(User& u) {
   u.Require(u.Get("/v2/info")["frameworkId"].AsString() != id,
             "a removed Marathon registers as a new framework");
   // The new id is durable before a task has it.
-  const size_t changes = u.tasks.changes();
+  const size_t changes = u.instances.changes();
   u.RestartMarathon();
   u.world.RunFor(20s);
-  u.Require(u.tasks.changes() == changes, "Marathon keeps its new id");
+  u.Require(u.instances.changes() == changes, "Marathon keeps its new id");
 }
 
 void RefuseARole(User& u) {
@@ -63,104 +61,16 @@ void RefuseARole(User& u) {
   u.AwaitRunning(own, 1min);
 }
 
-store::State BackUpStore(User& u) {
-  absl::StatusOr<store::State> state;
-  sim::FrameworkHostNode& node = *u.marathon.instances().front();
-  const auto fetch = framework_host::FetchState(
-      u.client.process(), node.options(), node.address(),
-      [&](const absl::StatusOr<store::State>& result) { state = result; });
-  u.Await([&] { return state.ok(); }, 30s, "Marathon can be backed up");
-  return state.value_or(store::State());
-}
-
-void RestoreStore(User& u, store::State state) {
-  struct Tool final : sim::Program {
-    std::unique_ptr<framework_host::Transfer> transfer;
-  };
-  if (u.world.failure()) return;
-  state.emplace(marathon::keys::kRestored, "");
-  sim::FrameworkHostNode& node = *u.marathon.instances().front();
-  node.Kill();
-  absl::Status result = absl::UnknownError("it does not end");
-  sim::Process& process = node.Start("restore", [&](io::Environment& own) {
-    result.Update(own.disk().RemoveTree(node.options().store.work_dir));
-    auto tool = std::make_unique<Tool>();
-    tool->transfer = framework_host::WriteStore(
-        own, node.options(), state, /*overwrite=*/false,
-        [&](const absl::Status& status) {
-          result = status;
-          own.Exit(io::kExitOk, "restored");
-        });
-    return tool;
-  });
-  u.world.RunUntil([&] { return !process.alive(); }, 1min);
-  process.Terminate();
-  u.RestartMarathon();
-  u.ForgetHistory();
-  u.Require(result.ok(), "a backup can be restored: " + result.ToString());
-}
-
-// The backup lacks the volume, or only its last move. The database must find
-// its latest rows, even if their host is off during the restore.
-void RestoreAnOldStore(User& u) {
-  u.Deploy(App("web"));
-  store::State backup = BackUpStore(u);
-  Database db(u,
-              u.OneOf({Database::Kind::kPersistent, Database::Kind::kNamed}));
-  u.world.RunFor(6s);
-  const int gap = u.Draw(0, 2);
-  if (gap > 0) backup = BackUpStore(u);
-  if (gap == 1) {
-    u.Accepted("DELETE", db.app.Path() + "/tasks");
-  } else if (gap == 2) {
-    u.Accepted("POST", "/v2/quorate/transfers" + db.Volume(),
-               "{'kind':'move'}");
-  }
-  u.world.RunFor(40s);
-  db.Verify();
-  sim::AgentNode& host = db.Host();
-  const bool is_off = u.Toss();
-  if (is_off) u.Silence(host, /*power_off=*/true);
-  u.tasks.on_change = [&] {
-    for (const Task* task : u.tasks.Running(db.app)) {
-      if (task->agent != &host) u.world.Fail("a database starts on old rows");
-    }
-  };
-  RestoreStore(u, backup);
-  if (gap == 0) u.Put(db.app);
-  if (is_off) {
-    // The agent of a named volume's former copy knows that it was replaced.
-    if (gap == 2 && db.is_named()) {
-      u.AwaitShown(db.app, {"has no current copy"}, 1min);
-    } else if (gap != 1) {
-      u.AwaitShown(db.app, {"backup", host.ip()}, 1min);
-    }
-    if (u.Toss()) u.RestartMarathon();
-    u.world.RunFor(30s);
-    u.Heal();
-  }
-  // The moved persistent volume is an unknown instance, until the user has
-  // deleted the former one.
-  if (gap == 2 && !db.is_named()) {
-    u.AwaitShown(db.app, {"has later ones", host.ip()}, 2min);
-    u.Accepted("DELETE", StrCat("/v2/quorate/volumes", db.app.id, "?instance=",
-                                TextOf(db.Listed()[size_t{0}]["instanceId"])));
-  }
-  u.world.RunFor(90s);
-  db.Verify();
-  u.Unbound();
-}
-
 // No app gets an empty volume in the place of its own without a request.
 void LoseAVolume(User& u) {
   Database db(u, Database::Kind::kNamed);
-  const std::string path = "/v2/quorate/named-volumes" + db.Volume();
-  const std::string transfers = "/v2/quorate/transfers" + db.Volume();
+  const std::string path = "/v2/quorate/named-volumes/shop/rows";
+  const std::string transfers = "/v2/quorate/transfers/shop/rows";
   u.world.RunFor(6s);
   u.Accepted("POST", transfers,
              "{'kind':'backup','settings':{'repository':'s3:b','passwordFile':'"
              "/key'}}");
-  u.AwaitHistory(db.Volume(), "transferred", "", 1min);
+  u.AwaitHistory("/shop/rows", "transferred", "", 1min);
   sim::AgentNode& host = db.Host();
   u.Silence(host, /*power_off=*/true);
   const auto volumes = host.files().Find("/var/lib/mesos/volumes", true);
@@ -168,15 +78,14 @@ void LoseAVolume(User& u) {
   u.Heal();
   u.AwaitShown(db.app, {"is unusable on " + host.ip()}, 1min);
   u.world.RunFor(20s);
-  u.Require(u.tasks.Started(db.app).size() == 1,
-            "no app starts on a lost volume");
+  u.Require(u.Started(db.app).size() == 1, "no app starts on a lost volume");
   if (u.Toss()) {
     u.Accepted("POST", transfers, "{'kind':'restore','backup':'latest'}");
-    u.AwaitHistory(db.Volume(), "transferred", "restore", 2min);
+    u.AwaitHistory("/shop/rows", "transferred", "restore", 2min);
   } else {
     u.Refused("delete the app first", "DELETE", path);
     u.Accepted("DELETE", path + kForce);
-    db.rows = {""};
+    db.rows.clear();
   }
   db.Verify();
 }
@@ -206,7 +115,7 @@ void MoveADisk(User& u) {
     link("meta/slaves", "latest", false);
   }
   to.Restart();
-  u.Await([&] { return u.tasks.CountOn(db.app, to) == 1; }, 3min,
+  u.Await([&] { return u.CountOn(db.app, to) == 1; }, 3min,
           "an instance follows its volume to another host");
   db.Verify();
   u.world.RunFor(100s);
@@ -242,7 +151,6 @@ void ExpectAVolume(User& u) {
 std::vector<Operation> RecoveryOperations() {
   return {{"teardown", TearDown},
           {"refused-role", RefuseARole},
-          {"restored-store", RestoreAnOldStore},
           {"missing-volume", LoseAVolume},
           {"moved-disk", MoveADisk},
           {"expected-volume", ExpectAVolume}};

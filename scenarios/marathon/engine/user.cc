@@ -3,20 +3,18 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "core/base/json/copy.h"
 #include "core/marathon/marathon.h"
-#include "sim/models/provisioning/steps.h"
 #include "sim/models/volume_tasks/volume_tasks.h"
+#include "sim/world/script.h"
 
 namespace quorate::scenarios::engine {
 namespace {
 
 using absl::StrCat;
 
-constexpr size_t kTranscriptLines = 12;
 constexpr size_t kTranscriptColumns = 300;
 
 std::string Quoted(std::string text) {
@@ -31,9 +29,7 @@ double SecondsIn(io::Duration time) {
 framework_host::FrameworkFactory MarathonOf(const sim::Plan& plan) {
   marathon::MarathonOptions options;
   options.engine.task_launch_timeout = kLaunchTimeout;
-  options.engine.volume_retention = kVolumeRetention;
   options.engine.max_versions = kMaxVersions;
-  options.engine.max_running_deployments = kMaxDeployments;
   options.engine.replace_on_suspicion = plan.at("suspicion") != 0;
   if (plan.at("one-per-offer") != 0) options.engine.max_instances_per_offer = 1;
   return marathon::NewFactory(options);
@@ -61,39 +57,44 @@ std::string TextOf(const json::Value& value) {
   return std::string(value.AsString());
 }
 
+void SetHealthy(const Task& task, bool is_healthy) {
+  sim::FileSystem& files = task.host->files();
+  const std::string& sandbox = task.spec.directory;
+  if (!is_healthy) return sim::AppendToFile(files, sandbox + "/sick", "");
+  if (const auto found = files.Find(sandbox, true); found.ok())
+    files.Link(**found, "sick", nullptr);
+}
+
 User::User(sim::World& run, const sim::Plan& knobs)
-    : world(run),
+    : Testbed(run,
+              {.masters = 1,
+               .quorum = 1,
+               .agents = static_cast<int>(knobs.at("agents")),
+               .zookeepers = 1,
+               .builtin_election = true,
+               .frameworks = static_cast<int>(knobs.at("shared-drain"))},
+              {.name = "Marathon", .instances = 1}, MarathonOf(knobs)),
       plan(knobs),
-      cluster(world, {.masters = 1,
-                      .quorum = 1,
-                      .agents = static_cast<int>(plan.at("agents")),
-                      .zookeepers = 1,
-                      .builtin_election = true,
-                      .frameworks = static_cast<int>(plan.at("shared-drain"))}),
-      marathon(world, cluster, {.name = "Marathon", .instances = 1},
-               MarathonOf(plan)),
-      client(world, cluster.network()),
-      tasks(world, cluster.agents(), remote),
       random_(world.NewRandom("operation")),
       restarts_(world.NewRandom("restarts")) {
-  no_task_.agent = agents().front();
+  no_task_.host = agents().front();
   no_task_.ended = world.now();
+  instances.refuses = [this](const Task& task, const std::string& path) {
+    if (path == "/ready") return unready_from && task.started >= *unready_from;
+    return task.host->files().Find(task.spec.directory + "/sick", true).ok();
+  };
   for (const char* tag : {"1", "2"})
     remote.images[StrCat(kImage, tag)].layers = {tag};
-  agent::ProvisioningOptions provisioning;
-  provisioning.images.docker_containerizer = true;
   for (int i = 0; i < agent_count(); ++i) {
-    sim::AgentNode& agent = *agents()[i];
-    remote.kernels.try_emplace(agent.name());
-    agent.ChangeFlags([&](agent::AgentOptions& flags) {
+    remote.kernels.try_emplace(agents()[i]->name());
+    agents()[i]->ChangeFlags([i](agent::AgentOptions& flags) {
       flags.attributes = StrCat("rack:r", i % 2);
-      sim::AddProvisioningSteps(agent, remote, provisioning, &flags);
     });
-    agent.Kill();
-    agent.Restart();
   }
   sim::AddVolumeTasks({agents().begin(), agents().end()});
-  cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
+  agent::ProvisioningOptions provisioning;
+  provisioning.images.docker_containerizer = true;
+  EnableProvisioning(provisioning);
   Subscribe();
   Await([this] { return !Get("/v2/info")["frameworkId"].AsString().empty(); },
         1min, "Marathon subscribes to the master");
@@ -114,14 +115,34 @@ sim::AgentNode& User::AgentOtherThan(const sim::AgentNode& agent) {
   return *others[random_->Below(others.size())];
 }
 
-Task& User::AnyTask(const App& app, int release) {
-  const TaskList running = tasks.Running(app, release);
+TaskList User::Running(const App& app, int release) const {
+  TaskList found = Started(app);
+  std::erase_if(found, [release](const Task* task) {
+    return task->ended || (release != 0 && task->revision != release);
+  });
+  return found;
+}
+
+int User::Count(const App& app, int release) const {
+  return static_cast<int>(Running(app, release).size());
+}
+
+int User::CountOn(const App& app, const sim::Host& host) const {
+  return static_cast<int>(std::ranges::count(Running(app), &host, &Task::host));
+}
+
+void User::Crash(const Task& task) {
+  if (!world.failure() && task.runs()) instances.Crash(task);
+}
+
+const Task& User::AnyTask(const App& app) {
+  const TaskList running = Running(app);
   Require(!running.empty(), StrCat("a task of ", app.id, " runs"));
   return running.empty() ? no_task_ : *running[random_->Below(running.size())];
 }
 
-Task& User::TaskAt(const App& app, int index) {
-  const TaskList running = tasks.Running(app);
+const Task& User::TaskAt(const App& app, int index) {
+  const TaskList running = Running(app);
   const auto found = std::ranges::find(running, index, &Task::index);
   Require(found != running.end(), StrCat("index ", index, " runs"));
   return found == running.end() ? no_task_ : **found;
@@ -130,11 +151,16 @@ Task& User::TaskAt(const App& app, int index) {
 User::Reply User::Ask(const std::string& method, const std::string& target,
                       const std::string& body) {
   if (world.failure()) return {};
-  const http::Response response = client.Call(marathon.AwaitLeader().address(),
-                                              method, target, Quoted(body));
+  for (const Task* task : instances.Running()) {
+    if (method != "GET" &&
+        absl::StrContains(target + body, task->instance_id()))
+      checks_.MayKill(*task);
+  }
+  const http::Response response =
+      requests_.AskMarathon(method, target, Quoted(body));
   if (method != "GET")
-    Note(
-        StrCat(method, " ", target, ": ", response.status, " ", response.body));
+    transcript.Add(method, " ", target, ": ", response.status, " ",
+                   response.body.substr(0, kTranscriptColumns));
   if (response.status == 0 || response.status >= 500)
     Fail(StrCat(target, " is answered, but not so: ", response.body));
   return {response.status, json::Parse(response.body).value_or(json::Value()),
@@ -163,17 +189,15 @@ json::Value User::AskMaster(const std::string& method,
                             const std::string& target,
                             const std::string& body) {
   if (world.failure()) return {};
-  const http::Response response = client.Call(
-      cluster.AwaitLeader(1min).address(), method, target, Quoted(body));
-  if (method != "GET") Note(StrCat(target, " ", body, ": ", response.body));
+  const http::Response response =
+      requests_.AskMaster(method, target, Quoted(body));
+  if (method != "GET") transcript.Add(target, " ", body, ": ", response.body);
   Require(response.status / 100 == 2, StrCat("the master accepts ", target));
   return json::Parse(response.body).value_or(json::Value());
 }
 
 void User::TellMaster(const std::string& call, sim::AgentNode& agent) {
-  AskMaster("POST", "/api/v1",
-            StrCat("{'type':'", call, "','", absl::AsciiStrToLower(call),
-                   "':{'agent_id':{'value':'", agent.id(), "'}}}"));
+  AskMaster("POST", "/api/v1", sim::stack::Operator::AgentCall(call, agent));
 }
 
 std::string User::Submit(const std::string& method, const std::string& target,
@@ -198,10 +222,9 @@ std::string User::PutGroup(const std::vector<App>& apps,
                 StrCat("{'groups':[],'apps':[", JsonOf(apps), "]}"));
 }
 
-std::string User::PutProject(const std::vector<App>& apps,
-                             const std::string& fields) {
+std::string User::PutProject(const std::vector<App>& apps) {
   return Submit("PUT", StrCat("/v2/quorate/projects", kGroup),
-                StrCat("{'services':[", JsonOf(apps), "]", fields, "}"));
+                StrCat("{'services':[", JsonOf(apps), "]}"));
 }
 
 json::Value User::Summary(const App& app) {
@@ -216,36 +239,16 @@ bool User::IsRunning(const std::string& deployment) {
   return Progress(deployment)["state"].AsString() == "running";
 }
 
-void User::Note(const std::string& line) {
-  transcript_.push_back(StrCat(SecondsIn(world.elapsed()),
-                               " s: ", line.substr(0, kTranscriptColumns)));
-  if (transcript_.size() > kTranscriptLines) transcript_.pop_front();
-}
-
 void User::Fail(const std::string& promise) {
-  std::string text =
-      StrCat("it is not true that ", promise, "\nThe user's last steps, until ",
-             SecondsIn(world.elapsed()), " s:\n  ",
-             absl::StrJoin(transcript_, "\n  "), "\nThe last tasks:");
-  const std::deque<Task>& all = tasks.all();
-  for (size_t i = all.size() - std::min(all.size(), kTranscriptLines);
-       i < all.size(); ++i) {
-    const Task& task = all[i];
-    absl::StrAppend(&text, "\n  ", task.app, " release ", task.release, " on ",
-                    task.agent->ip(), " from ",
-                    SecondsIn(task.started.time_since_epoch()), " s");
-    if (task.ended)
-      absl::StrAppend(&text, " to ", SecondsIn(task.ended->time_since_epoch()));
-  }
-  world.Fail(text);
+  transcript.Fail("it is not true that ", promise);
 }
 
 void User::Require(bool holds, const std::string& promise) {
   if (holds || world.failure()) return;
   const json::Value summaries = Get("/v2/quorate/apps");
   for (const json::Value& app : summaries["apps"].items()) {
-    Note(StrCat(app["id"].AsString(), " is ", app["status"].AsString(), ": ",
-                app["reason"].AsString()));
+    transcript.Add(app["id"].AsString(), " is ", app["status"].AsString(), ": ",
+                   app["reason"].AsString());
   }
   Fail(promise);
 }
@@ -261,9 +264,9 @@ void User::Await(const Condition& holds, io::Duration within,
 }
 
 void User::RequireQuiet(io::Duration time, const std::string& promise) {
-  const size_t changes = tasks.changes();
+  const size_t changes = instances.changes();
   world.RunFor(time);
-  Require(tasks.changes() == changes, promise);
+  Require(instances.changes() == changes, promise);
 }
 
 void User::RequireBetween(io::Duration time, io::Duration least,
@@ -274,8 +277,8 @@ void User::RequireBetween(io::Duration time, io::Duration least,
 }
 
 void User::Bound(const App& app, int least, int most) {
-  tasks.on_change = [=, this] {
-    const int count = tasks.Count(app);
+  instances.on_change = [=, this] {
+    const int count = Count(app);
     if (count < least || count > most)
       Fail(StrCat(app.id, " keeps ", least, " to ", most, " tasks"));
   };
@@ -285,7 +288,7 @@ json::Value User::AwaitEnd(const std::string& deployment,
                            const std::string& state, io::Duration within) {
   Await([&] { return !IsRunning(deployment); }, within, "a deployment ends");
   json::Value outcome = Progress(deployment);
-  Note(json::ToText(outcome));
+  transcript.Add(json::ToText(outcome).substr(0, kTranscriptColumns));
   Require(outcome["state"].AsString() == state, "the deployment has " + state);
   if (!deployments_.contains(deployment)) return outcome;
   const io::Instant since = deployments_.at(deployment);
@@ -317,12 +320,12 @@ void User::RequireDeployed(const App& app) {
       app.is_pod ? body["environment"] : body["app"]["env"];
   const json::Value& count =
       app.is_pod ? body["scaling"]["instances"] : body["app"]["instances"];
-  Require(variables["RELEASE"].AsString() == StrCat(app.release) &&
+  Require(variables["REVISION"].AsString() == StrCat(app.release) &&
               count.AsInt() == app.instances,
           StrCat(app.id, " is defined as release ", app.release));
-  Require(tasks.Count(app) == app.instances &&
-              tasks.Count(app, app.release) == app.instances,
-          StrCat(app.instances, " of ", app.id, " run release ", app.release));
+  Require(
+      Count(app) == app.instances && Count(app, app.release) == app.instances,
+      StrCat(app.instances, " of ", app.id, " run release ", app.release));
   if (!app.labels.contains("QUORATE_INDEXED")) return;
   for (int index = 1; index <= app.instances; ++index) TaskAt(app, index);
 }
@@ -335,7 +338,7 @@ void User::Deploy(const App& app, const std::string& query) {
 void User::AwaitRunning(const App& app, io::Duration within) {
   Await(
       [&] {
-        if (tasks.Count(app) != app.instances) return false;
+        if (Count(app) != app.instances) return false;
         const json::Value summary = Summary(app);
         return summary["running"].AsInt() == app.instances &&
                summary["reason"].is_null();
@@ -360,7 +363,7 @@ void User::AwaitHistory(const std::string& name, const std::string& kind,
 }
 
 void User::RestartMarathon() {
-  Note("Marathon is restarted");
+  transcript.Add("Marathon is restarted");
   sim::Node& node = *marathon.instances().front();
   restarts_->Below(2) == 0 ? node.Kill() : node.LosePower();
   node.Restart();
@@ -368,7 +371,7 @@ void User::RestartMarathon() {
 }
 
 void User::RestartMaster() {
-  Note("the master is restarted");
+  transcript.Add("the master is restarted");
   const io::Instant since = world.now();
   sim::Node& node = *cluster.masters().front();
   node.Kill();
@@ -387,7 +390,7 @@ void User::RestartMaster() {
 
 void User::RestartAgent() {
   sim::AgentNode& agent = *agents()[restarts_->Below(agents().size())];
-  Note(agent.name() + " is restarted");
+  transcript.Add(agent.name() + " is restarted");
   agent.Kill();
   agent.Restart();
   cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
@@ -400,29 +403,21 @@ void User::Disturb() {
 }
 
 void User::Silence(sim::AgentNode& agent, bool power_off) {
-  Note(StrCat(agent.ip(), power_off ? " loses power" : " is cut off"));
+  transcript.Add(agent.ip(), power_off ? " loses power" : " is cut off");
   silent_.push_back(&agent);
   once_silent_.push_back(&agent);
   power_off ? agent.LosePower() : cluster.Cut({agent}, cluster.Others(agent));
 }
 
-void User::CutMarathonFromAgents() {
-  Note("Marathon reaches no agent");
-  for (const sim::AgentNode* agent : agents()) {
-    once_silent_.push_back(agent);
-    cluster.Cut({*marathon.instances().front()}, {*agent});
-  }
-}
-
 void User::Heal() {
-  Note("all hosts return");
+  transcript.Add("all hosts return");
   cluster.Heal();
   for (sim::AgentNode* agent : std::exchange(silent_, {})) agent->Restart();
   cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
 }
 
 void User::ReturnWithNewId(sim::AgentNode& agent) {
-  Note(agent.ip() + " forgets its id");
+  transcript.Add(agent.ip() + " forgets its id");
   const auto known = agent.files().Find("/var/lib/mesos/meta/slaves", true);
   Require(known.ok(), "an agent stores its id");
   if (known.ok()) agent.files().Link(**known, "latest", nullptr);
@@ -442,7 +437,9 @@ void User::Finish() {
                Get("/v2/queue")["queue"].items().empty();
       },
       5s, "a deletion leaves no app behind");
-  Require(std::ranges::none_of(tasks.all(), &Task::runs),
+  Require(std::ranges::none_of(
+              instances.Running(),
+              [](const Task* task) { return task->app.starts_with(kGroup); }),
           "a deletion ends all tasks");
   for (const json::Value& app : apps.items()) {
     AwaitHistory(TextOf(app["id"]), "deleted");

@@ -1,45 +1,43 @@
-// The user of Swarm.Engine, and the small cluster that it works on. It knows
+// The user of Swarm.Engine, on a small testbed. It knows
 // only what the API, the event stream and the hosts show. Its calls run the
 // world, and return at once when the run has failed.
 //
 //   App web("web", user.Draw(1, 3));
 //   user.Deploy(web);
-//   user.tasks.Crash(user.AnyTask(web));
+//   user.Crash(user.AnyTask(web));
 //   user.AwaitRunning(web);
 //   user.Checkpoint();
 
 #ifndef QUORATE_SCENARIOS_MARATHON_ENGINE_USER_H_
 #define QUORATE_SCENARIOS_MARATHON_ENGINE_USER_H_
 
-#include <deque>
 #include <functional>
 #include <initializer_list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/base/json/value.h"
 #include "scenarios/marathon/engine/app.h"
-#include "scenarios/marathon/engine/tasks.h"
 #include "scenarios/scenario.h"
-#include "sim/cluster.h"
-#include "sim/cluster/frameworks/api_client.h"
-#include "sim/cluster/frameworks/framework_host_group.h"
-#include "sim/models/provisioning/remote.h"
+#include "sim/cluster/stack/marathon_checks.h"
+#include "sim/cluster/stack/operator.h"
+#include "sim/cluster/stack/testbed.h"
 
 namespace quorate::scenarios::engine {
 
 // Marathon's flags, where they differ from the defaults.
 inline constexpr io::Duration kLaunchTimeout = 40s;
-inline constexpr io::Duration kVolumeRetention = 5min;
 inline constexpr int kMaxVersions = 8;
-inline constexpr int kMaxDeployments = 4;
 
 inline constexpr char kVerify[] = "?verify=true";
 inline constexpr char kForce[] = "?force=true";
 
 using Condition = std::function<bool()>;
+using Task = sim::stack::Instance;
+using TaskList = sim::stack::Instances::List;
 using Texts = std::vector<std::string>;
 
 // Whether the JSON text of `value` contains all of `texts`.
@@ -48,7 +46,10 @@ bool Mentions(const json::Value& value, const Texts& texts);
 json::Value ItemWith(const json::Value& list, const Texts& texts);
 std::string TextOf(const json::Value& value);
 
-class User {
+// A task fails its checks, of any kind, while its sandbox has the file "sick".
+void SetHealthy(const Task& task, bool is_healthy);
+
+class User : public sim::stack::Testbed {
  public:
   struct Reply {
     int status = 0;
@@ -73,9 +74,17 @@ class User {
   int agent_count() const { return static_cast<int>(agents().size()); }
   sim::AgentNode& AnyAgent();
   sim::AgentNode& AgentOtherThan(const sim::AgentNode& agent);
+
+  // The tasks of `app`, in the order of their starts.
+  TaskList Started(const App& app) const { return instances.Started(app.id); }
+  // With a `release`, only its tasks.
+  TaskList Running(const App& app, int release = 0) const;
+  int Count(const App& app, int release = 0) const;
+  int CountOn(const App& app, const sim::Host& host) const;
   // These fail the run if no such task runs.
-  Task& AnyTask(const App& app, int release = 0);
-  Task& TaskAt(const App& app, int index);
+  const Task& AnyTask(const App& app);
+  const Task& TaskAt(const App& app, int index);
+  void Crash(const Task& task);
 
   // Requests.
   Reply Ask(const std::string& method, const std::string& target,
@@ -96,8 +105,7 @@ class User {
   std::string Put(const App& app, const std::string& query = "");
   std::string PutGroup(const std::vector<App>& apps,
                        const std::string& query = "");
-  std::string PutProject(const std::vector<App>& apps,
-                         const std::string& fields = "");
+  std::string PutProject(const std::vector<App>& apps);
   json::Value Summary(const App& app);
   json::Value Progress(const std::string& deployment);
   bool IsRunning(const std::string& deployment);
@@ -112,7 +120,7 @@ class User {
                       const std::string& promise);
   // Until the next call, so many tasks of `app` must run at every moment.
   void Bound(const App& app, int least, int most);
-  void Unbound() { tasks.on_change = nullptr; }
+  void Unbound() { instances.on_change = nullptr; }
   // Returns the outcome, whose state must be `state`.
   json::Value AwaitEnd(const std::string& deployment,
                        const std::string& state = "succeeded",
@@ -142,27 +150,19 @@ class User {
   void RestartMaster();
   // Cuts the agent off, or turns its host off, until Heal.
   void Silence(sim::AgentNode& agent, bool power_off);
-  void CutMarathonFromAgents();
   void Heal();
   // Restarts a host that is off. Its agent has forgotten its id.
   void ReturnWithNewId(sim::AgentNode& agent);
-  // For a Marathon that has lost its store.
-  void ForgetHistory() { has_history_ = false; }
   // Deletes everything, which must leave nothing behind.
   void Finish();
 
-  sim::World& world;
   const sim::Plan& plan;
-  sim::Remote remote;
-  sim::Cluster cluster;
-  sim::FrameworkHostGroup marathon;
-  sim::ApiClient client;
-  Tasks tasks;
+  // The tasks that start from then on fail their readiness checks.
+  std::optional<io::Instant> unready_from;
 
  private:
   using Shown = std::map<std::string, std::string>;
 
-  void Note(const std::string& line);
   void Fail(const std::string& promise);
   void Subscribe();
   void RestartAgent();
@@ -176,11 +176,11 @@ class User {
   void AwaitAgreement(const std::function<std::string()>& difference,
                       io::Duration within, const std::string& promise);
 
+  sim::stack::Operator requests_{*this};
+  sim::stack::MarathonChecks checks_{*this};
   const std::unique_ptr<io::Random> random_;
   const std::unique_ptr<io::Random> restarts_;
   Task no_task_;
-  bool has_history_ = true;
-  std::deque<std::string> transcript_;
   std::map<std::string, io::Instant>
       deployments_;  // With their requests' time.
   std::vector<sim::AgentNode*> silent_;
@@ -200,12 +200,10 @@ struct Operation {
 };
 
 std::vector<Operation> AppOperations();
-std::vector<Operation> DeploymentOperations();
 std::vector<Operation> ModeOperations();
 std::vector<Operation> ServiceOperations();
 std::vector<Operation> PlacementOperations();
 std::vector<Operation> VolumeOperations();
-std::vector<Operation> TransferOperations();
 std::vector<Operation> NetworkOperations();
 std::vector<Operation> RecoveryOperations();
 

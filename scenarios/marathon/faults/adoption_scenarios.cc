@@ -36,7 +36,7 @@ struct AdoptionSetup : MarathonSetup {
   AdoptionSetup(sim::World& world, const std::string& id)
       : MarathonSetup(world) {
     app.id = id;
-    marathon.EnableVolumes();
+    bed.EnableProvisioning();
     Deploy(app);
   }
 
@@ -188,8 +188,8 @@ struct AdoptionSetup : MarathonSetup {
 
   std::set<std::string> Running() {
     std::set<std::string> ids;
-    for (const auto& task : marathon.truth().Of(app.id)) {
-      ids.insert(sim::RunningTasks::InstanceOf(task.id));
+    for (const auto& task : tasks.Running(app.id)) {
+      ids.insert(task->instance_id());
     }
     return ids;
   }
@@ -254,7 +254,7 @@ SCENARIO(MarathonAdoption, AnAppThatIsScaledUpTooEarlyWaitsForItsAgent) {
   EXPECT_NOW(absl::StrContains(
       engine.WaitReason(*engine.state().FindWorkload(s.app.id)),
       host.agent->ip() + " has not moved"));
-  EXPECT_NOW(s.marathon.truth().started() == 0);
+  EXPECT_NOW(s.marathon.started() == 0);
 }
 
 // Before and after the move, a deployment is rolled back and the agent comes

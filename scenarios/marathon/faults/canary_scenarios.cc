@@ -14,14 +14,13 @@ TestApp AnyKindOfApp(MarathonSetup& s) {
                     .instances = 4,
                     .health_check = s.random->Below(2) == 0,
                     .canaries = 2};
-  if (app.resident()) s.marathon.EnableVolumes();
+  if (app.resident()) s.bed.EnableProvisioning();
   return app;
 }
 
 int CountRunning(MarathonSetup& s, const TestApp& app) {
-  return static_cast<int>(
-      std::ranges::count(s.marathon.truth().Of(app.id), app.Command(),
-                         &sim::RunningTasks::Task::command));
+  return static_cast<int>(std::ranges::count(s.tasks.Running(app.id),
+                                             app.Command(), &Task::command));
 }
 
 void ReplaceLeaderSoon(MarathonSetup& s) {
@@ -85,7 +84,7 @@ SCENARIO(MarathonCanaries, ScalingAndStoppingUseTheStableVersion) {
   s.marathon.AwaitSettled(1min);
   REQUIRE_NOW(s.marathon.state() != nullptr);
   const auto stored = s.marathon.state()->catalog.FindSpec(old.id);
-  EXPECT_NOW(sim::RunningTasks::CommandOf(*stored) == old.Command());
+  EXPECT_NOW(sim::CommandOf(*stored) == old.Command());
 }
 
 }  // namespace

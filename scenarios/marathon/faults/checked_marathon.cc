@@ -8,9 +8,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/substitute.h"
 #include "core/base/json/value.h"
-#include "core/marathon/engine/engine.h"
 #include "core/marathon/marathon.h"
-#include "sim/models/provisioning/steps.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -106,7 +104,7 @@ std::string Sized(const TestApp& app, const std::string& json) {
 
 std::string TestApp::Command() const {
   return absl::StrCat(
-      sim::RunningTasks::kCommandPrefix, "revision ", revision,
+      "echo revision ", revision,
       crashes ? "; exit 1" : "; sleep 2; touch ready; sleep 1000000");
 }
 
@@ -127,6 +125,7 @@ std::string TestApp::ToJson() const {
                     R"(,"container":{"type":"DOCKER","docker":{"image":")",
                     image, R"("}})");
   }
+  if (probed) json += R"(,"env":{"LISTENS":"true"})";
   if (!dependency.empty()) {
     absl::StrAppend(&json, R"(,"dependencies":[")", dependency, "\"]");
   }
@@ -145,89 +144,14 @@ framework_host::FrameworkFactory CheckedMarathon::Factory(
       {.engine = {.replace_on_suspicion = replace_on_suspicion}});
 }
 
-CheckedMarathon::CheckedMarathon(sim::World& world, sim::Cluster& cluster,
-                                 sim::FrameworkHostGroup& group,
+CheckedMarathon::CheckedMarathon(sim::stack::Testbed& bed,
                                  sim::ApiClient& client)
-    : world_(world),
-      cluster_(cluster),
-      group_(group),
-      client_(client),
-      truth_(world),
-      volumes_(world, cluster.checks().one_writer()),
-      backends_(world),
-      acknowledged_(world),
-      canaries_(world) {
-  for (sim::AgentNode* agent : cluster.agents()) {
-    truth_.Watch(*agent);
-    volumes_.Watch(*agent);
-  }
-  for (sim::FrameworkHostNode* node : group.instances()) {
-    node->on_check = [this, node] { Check(*node); };
-    Check(*node);
-  }
-  group.instances().front()->unsettled = [this] { return Unsettled(); };
+    : MarathonChecks(bed), client_(client) {
+  bed.marathon.instances().front()->unsettled = [this] { return Unsettled(); };
 }
 
 CheckedMarathon::~CheckedMarathon() {
-  if (haproxy_ != nullptr) haproxy_->on_change = nullptr;
-  for (sim::FrameworkHostNode* node : group_.instances()) {
-    node->on_check = nullptr;
-    node->unsettled = nullptr;
-  }
-}
-
-void CheckedMarathon::EnableVolumes() {
-  // The apps fetch nothing, so this stays empty.
-  static auto& remote = *new sim::Remote;
-  EnableProvisioning(remote);
-}
-
-void CheckedMarathon::EnableProvisioning(sim::Remote& remote) {
-  for (sim::AgentNode* agent : cluster_.agents()) {
-    agent->ChangeFlags([&](agent::AgentOptions& flags) {
-      sim::AddProvisioningSteps(*agent, remote, {}, &flags);
-    });
-    agent->Kill();
-    agent->Restart();
-  }
-  cluster_.AwaitRegistered(sim::Cluster::kAgentsBound);
-}
-
-void CheckedMarathon::ServeHttp() {
-  for (sim::AgentNode* agent : cluster_.agents()) {
-    servers_.emplace_back(*agent, truth_);
-  }
-}
-
-sim::HaproxyNode& CheckedMarathon::AddHaproxy() {
-  std::vector<io::Endpoint> marathons;
-  for (const sim::FrameworkHostNode* node : group_.instances())
-    marathons.push_back(node->address());
-  haproxy_ = &cluster_.Add<sim::HaproxyNode>("haproxy", marathons);
-  haproxy_->on_change = [this] { backends_.Check(haproxy_->Servers()); };
-  return *haproxy_;
-}
-
-void CheckedMarathon::Check(sim::FrameworkHostNode& node) {
-  const uint64_t epoch = node.epoch();
-  if (epoch == 0) return;
-  const marathon::State& known = marathon::EngineOf(*node.leader()).state();
-  if (haproxy_ != nullptr) backends_.Observe(known);
-  if (epoch >= newest_epoch_) volumes_.Check(known);
-  canaries_.Check(known);
-  Term& term = terms_[node.name()];
-  if (term.epoch == epoch) return term.decisions->Check();
-  term = {epoch, std::make_unique<sim::Decisions>(world_, known, truth_,
-                                                  requested_kills_)};
-  if (epoch < newest_epoch_) return;
-  newest_epoch_ = epoch;
-  acknowledged_.Check(known);
-}
-
-const marathon::State* CheckedMarathon::state() {
-  sim::FrameworkHostNode* const leader = group_.Leader();
-  if (leader == nullptr || leader->epoch() < newest_epoch_) return nullptr;
-  return &marathon::EngineOf(*leader->leader()).state();
+  bed_.marathon.instances().front()->unsettled = nullptr;
 }
 
 CheckedMarathon::Outcome CheckedMarathon::Put(const sim::FrameworkHostNode& via,
@@ -281,14 +205,14 @@ void CheckedMarathon::OnResponse(const Definitions& wanted,
                                  const http::Response& response) {
   if (response.status == 400 || response.status == 422 ||
       response.status == 500) {
-    return world_.Fail(absl::StrCat("a valid change got ", response.status,
-                                    ": ", response.body));
+    return bed_.world.Fail(absl::StrCat("a valid change got ", response.status,
+                                        ": ", response.body));
   }
   if (response.status != 200 && response.status != 201) return;
   const absl::StatusOr<json::Value> body = json::Parse(response.body);
   const auto version =
       marathon::ParseTimestamp(body.ok() ? (*body)["version"].AsString() : "");
-  if (!version) return world_.Fail("no version in " + response.body);
+  if (!version) return bed_.world.Fail("no version in " + response.body);
   for (const auto& [app, definition] : wanted) {
     acknowledged_.OnAcknowledged(app, *version, definition);
   }
@@ -296,14 +220,14 @@ void CheckedMarathon::OnResponse(const Definitions& wanted,
 }
 
 void CheckedMarathon::KillTask(const sim::FrameworkHostNode& via,
-                               const sim::RunningTasks::Task& task, bool wipe) {
-  requested_kills_.insert(task.id);
-  const std::string instance = sim::RunningTasks::InstanceOf(task.id);
+                               const Task& task, bool wipe) {
+  MayKill(task);
+  const std::string instance = task.instance_id();
   if (wipe) volumes_.MayRelease(instance);
   const std::string path =
       TestApp::IsPod(task.app)
           ? absl::StrCat("/v2/pods", task.app, "::instances/", instance)
-          : absl::StrCat("/v2/apps", task.app, "/tasks/", task.id);
+          : absl::StrCat("/v2/apps", task.app, "/tasks/", task.task_id());
   client_.Send(via.address(), "DELETE", path + (wipe ? "?wipe=true" : ""), "",
                [](const http::Response&) {});
 }
@@ -331,24 +255,6 @@ CheckedMarathon::Outcome CheckedMarathon::Promote(
         *outcome = response.status;
       });
   return outcome;
-}
-
-std::string CheckedMarathon::Unsettled() {
-  if (state() == nullptr) return "no instance leads";
-  std::string reason = truth_.Unsettled(*state());
-  if (reason.empty()) reason = volumes_.Unsettled(*state());
-  if (!reason.empty() || haproxy_ == nullptr) return reason;
-  return sim::Backends::Unsettled(*state(), haproxy_->Servers());
-}
-
-void CheckedMarathon::AwaitSettled(io::Duration at_most) {
-  const io::Instant deadline = world_.now() + at_most;
-  while (!world_.failure() && !Unsettled().empty()) {
-    if (world_.now() >= deadline) {
-      return world_.FailStuck("Marathon does not settle: " + Unsettled());
-    }
-    world_.RunFor(std::chrono::milliseconds(500));
-  }
 }
 
 }  // namespace quorate::scenarios

@@ -34,8 +34,8 @@ struct DnsSetup : MarathonSetup {
 
   std::set<io::Endpoint> Running() {
     std::set<io::Endpoint> endpoints;
-    for (const auto& task : marathon.truth().Of(app.id))
-      endpoints.insert(task.address);
+    for (const auto& task : tasks.Running(app.id))
+      endpoints.insert(task->address);
     return endpoints;
   }
 
@@ -107,7 +107,7 @@ SCENARIO(MarathonDns, ADependentWaitsForTheNameOfItsDependency) {
   s.dns.PauseFor(s.random->Between(2s, 6s));
   s.marathon.PutGroup(s.group.AwaitLeader(), "/shop", {db, api},
                       /*force=*/false);
-  EXPECT_SOON(!s.marathon.truth().Of(api.id).empty(), 9s);
+  EXPECT_SOON(!s.tasks.Running(api.id).empty(), 9s);
   EXPECT_NOW(!s.dns.Addresses("db-shop.marathon").empty());
 }
 

@@ -103,8 +103,8 @@ class DnsSwarm : private MarathonSetup {
     const std::string name = absl::StrCat("_", app, "._tcp.marathon");
     const auto is_exact = [&] {
       std::set<io::Endpoint> running;
-      for (const auto& task : marathon.truth().Of("/" + app))
-        running.insert(task.address);
+      for (const auto& task : tasks.Running("/" + app))
+        running.insert(task->address);
       return dns_.Endpoints(name) == running;
     };
     if (world.RunUntil(is_exact, 2min)) return;

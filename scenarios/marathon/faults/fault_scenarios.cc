@@ -33,7 +33,7 @@ SCENARIO(MarathonFaults, AnUpgradeSurvivesTheDeathOfTwoLeaders) {
   }
   s.marathon.AwaitSettled(3min);
   EXPECT_NOW(s.Runs(app));
-  EXPECT_NOW(s.marathon.truth().started() == 16);
+  EXPECT_NOW(s.marathon.started() == 16);
 }
 
 // The old leader can still reach the Mesos masters, but not its store.
@@ -124,7 +124,7 @@ SCENARIO(MarathonFaults, TasksOfAReturningAgentAreKilledAsOrphans) {
   }
   EXPECT_NOW(absent != nullptr);
   s.cluster.Cut({*absent}, s.cluster.Others(*absent));
-  EXPECT_SOON(s.marathon.truth().Of(app.id).size() > 3, 5min);
+  EXPECT_SOON(s.tasks.Running(app.id).size() > 3, 5min);
   // Marathon forgets an instance once its replacement works, so the next leader
   // has never known the tasks that come back.
   world.RunFor(1min);
@@ -144,9 +144,9 @@ SCENARIO(MarathonFaults, ConstraintsHoldAcrossAFailover) {
   s.group.AwaitLeaderOtherThan(old);
   app.instances = 4;
   s.Put(app);
-  EXPECT_SOON(s.marathon.truth().Of(app.id).size() == 3, 2min);
+  EXPECT_SOON(s.tasks.Running(app.id).size() == 3, 2min);
   world.RunFor(5min);
-  EXPECT_NOW(s.marathon.truth().started() == 3);
+  EXPECT_NOW(s.marathon.started() == 3);
 }
 
 SCENARIO(MarathonFaults, TheNextLeaderRollsBackAFailedDeployment) {

@@ -28,11 +28,10 @@ struct HaproxySetup : MarathonSetup {
   // one that it may not repeat.
   bool AnyRequestSucceeds() {
     const auto picks = haproxy.Servers()[10000];
-    const auto tasks = marathon.truth().Of(app.id);
+    const auto running = tasks.Running(app.id);
     return !picks.empty() &&
            std::ranges::all_of(picks, [&](const io::Endpoint& server) {
-             return std::ranges::count(tasks, server,
-                                       &sim::RunningTasks::Task::address) > 0;
+             return std::ranges::count(running, server, &Task::address) > 0;
            });
   }
 
@@ -92,14 +91,14 @@ SCENARIO(MarathonHaproxy, AnUnhealthyInstanceIsWithdrawnWithinASecond) {
   HaproxySetup s(world, 2);
   sim::AgentNode* agent = s.AgentOf(s.app);
   REQUIRE_NOW(agent != nullptr);
-  const sim::RunningTasks::Task task = s.marathon.truth().Of(s.app.id).front();
-  const auto ready = agent->files().Locate(task.sandbox + "/ready");
+  const Task& task = *s.tasks.Running(s.app.id).front();
+  const auto ready = agent->files().Locate(task.spec.directory + "/ready");
   REQUIRE_NOW(ready.ok());
   agent->files().Link(*ready->directory, ready->name, nullptr);
   const auto is_unhealthy = [&] {
     const marathon::State* state = s.marathon.state();
     const marathon::Instance* instance =
-        state ? state->FindByTask(task.id) : nullptr;
+        state ? state->FindByTask(task.task_id()) : nullptr;
     return instance != nullptr && instance->healthy() == false;
   };
   EXPECT_SOON(is_unhealthy(), 30s);

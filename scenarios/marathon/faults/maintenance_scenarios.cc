@@ -19,7 +19,7 @@ SCENARIO(MarathonMaintenance, InstancesMoveBeforeTheWindowWithoutAGap) {
   s.Require(app, 4, 5);
   s.master.ScheduleMaintenance(*agent, WallNow(s) + 10min);
   world.RunFor(4min);
-  EXPECT_NOW(s.marathon.truth().started() == 4);
+  EXPECT_NOW(s.marathon.started() == 4);
   EXPECT_NOW(s.master.MaintenanceAnswer() == "ACCEPT");
   world.RunFor(s.random->Between(60s, 80s));
   s.group.AwaitLeader().Kill();
@@ -41,7 +41,7 @@ SCENARIO(MarathonMaintenance, AnInstanceWithNowhereToGoKeepsRunning) {
   world.RunFor(5min);
   s.master.CancelMaintenance();
   EXPECT_SOON(!waits(), 1min);
-  EXPECT_NOW(s.Runs(app) && s.marathon.truth().started() == 3);
+  EXPECT_NOW(s.Runs(app) && s.marathon.started() == 3);
 }
 
 SCENARIO(MarathonMaintenance, TheInstancesOfADrainedAgentAreReplacedAtOnce) {

@@ -1,6 +1,7 @@
 // Random changes of a few apps, pods and a group through any Marathon instance,
 // while random faults hit Marathon, its store, the masters and the agents.
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -12,9 +13,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
 #include "scenarios/marathon/faults/checked_marathon.h"
-#include "scenarios/marathon/faults/operator.h"
 #include "scenarios/scenario.h"
-#include "sim/models/provisioning/remote.h"
+#include "sim/cluster/stack/operator.h"
 #include "sim/swarms/frameworks/framework_host_swarm.h"
 #include "sim/swarms/frameworks/operator_work.h"
 
@@ -77,18 +77,19 @@ class MarathonSwarm {
   MarathonSwarm(sim::World& world, const sim::Plan& plan)
       : world_(world),
         plan_(plan),
-        swarm_(world, plan, CheckedMarathon::kName,
-               CheckedMarathon::Factory(plan.at("suspicion") != 0)),
-        marathon_(world, swarm_.cluster(), swarm_.group(), swarm_.client()),
-        master_(swarm_.cluster(), swarm_.client()) {}
+        bed_(world, sim::HostsOf(plan),
+             sim::GroupOf(plan, CheckedMarathon::kName),
+             CheckedMarathon::Factory(plan.at("suspicion") != 0)),
+        master_(bed_),
+        swarm_(world, plan, bed_.cluster, bed_.marathon, master_.client),
+        marathon_(bed_, master_.client) {}
 
   void Run() {
-    remote_.images[kSwarmImage].layers = {"base", "app"};
+    bed_.remote.images[kSwarmImage].layers = {"base", "app"};
     if (plan_.at("residents") != 0 || plan_.at("images") != 0) {
-      marathon_.EnableProvisioning(remote_);
+      bed_.EnableProvisioning();
     }
     if (plan_.at("haproxy") != 0) AddHaproxy();
-    if (plan_.at("http-probes") != 0) marathon_.ServeHttp();
     AddChanges();
     AddGroupChanges();
     AddOtherRequests();
@@ -205,6 +206,16 @@ class MarathonSwarm {
     });
   }
 
+  void KillAnyTask(io::Random& random, bool wipe) {
+    auto tasks = bed_.instances.Running(AnyApp(random));
+    if (tasks.empty()) return;
+    std::ranges::sort(tasks, {}, [](const Task* each) {
+      return each->host->name() + "/" + each->spec.id;
+    });
+    const Task& task = *OneOf(random, tasks);
+    marathon_.KillTask(Via(random), task, wipe);
+  }
+
   void AddOtherRequests() {
     const auto ignore = [](const http::Response&) {};
     swarm_.Recur("restart-app", [=, this](io::Random& random) {
@@ -212,10 +223,7 @@ class MarathonSwarm {
       swarm_.client().Send(Via(random).address(), "POST", target, "", ignore);
     });
     swarm_.Recur("kill-task", [this](io::Random& random) {
-      const auto tasks = marathon_.truth().Of(AnyApp(random));
-      if (tasks.empty()) return;
-      const sim::RunningTasks::Task task = OneOf(random, tasks);
-      marathon_.KillTask(Via(random), task);
+      KillAnyTask(random, /*wipe=*/false);
     });
     swarm_.Recur("roll-back", [=, this](io::Random& random) {
       const marathon::State* state = marathon_.state();
@@ -243,10 +251,7 @@ class MarathonSwarm {
       leader->PauseFor(random.Between(100ms, 6s));
     });
     swarm_.Recur("wipe-task", [this](io::Random& random) {
-      const auto tasks = marathon_.truth().Of(AnyApp(random));
-      if (tasks.empty()) return;
-      const sim::RunningTasks::Task task = OneOf(random, tasks);
-      marathon_.KillTask(Via(random), task, /*wipe=*/true);
+      KillAnyTask(random, /*wipe=*/true);
     });
     swarm_.Recur("maintenance", [this](io::Random& random) {
       const sim::AgentNode* agent = OneOf(random, swarm_.cluster().agents());
@@ -351,9 +356,7 @@ class MarathonSwarm {
       const std::string id = AppId(i);
       EXPECT_SOON(marathon_.state() != nullptr, 60s);
       const auto spec = marathon_.state()->catalog.FindSpec(id);
-      if (!spec ||
-          !absl::EndsWith(sim::RunningTasks::CommandOf(*spec), "exit 1"))
-        continue;
+      if (!spec || !absl::EndsWith(sim::CommandOf(*spec), "exit 1")) continue;
       const auto outcome = marathon_.Put(swarm_.group().AwaitLeader(),
                                          DrawApp(id, *random), /*force=*/true);
       EXPECT_SOON(outcome->has_value(), 60s);
@@ -367,19 +370,19 @@ class MarathonSwarm {
     // Faults that have ended can still cost a task until all timeouts pass.
     world.RunFor(2min);
     swarm_.cluster().AwaitSettled();
-    const size_t started = marathon_.truth().started();
+    const size_t started = marathon_.started();
     swarm_.group().AwaitLeader().Kill();
     world.RunFor(30s);
     swarm_.cluster().AwaitSettled();
-    EXPECT_NOW(marathon_.truth().started() == started);
+    EXPECT_NOW(marathon_.started() == started);
   }
 
   sim::World& world_;
   const sim::Plan& plan_;
-  sim::Remote remote_;
+  sim::stack::Testbed bed_;
+  sim::stack::Operator master_;
   sim::FrameworkHostSwarm swarm_;
   CheckedMarathon marathon_;
-  Operator master_;
   std::optional<sim::OperatorWork> operators_;
   sim::HaproxyNode* haproxy_ = nullptr;
   int revisions_ = 0;

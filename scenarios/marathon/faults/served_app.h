@@ -27,7 +27,6 @@ struct ServedApp : MarathonSetup {
         haproxy(marathon.AddHaproxy()),
         dns(cluster.Add<sim::DnsNode>("dns", Marathons())) {
     app.balanced = true;
-    if (app.probed) marathon.ServeHttp();
     Deploy(app);
     world.RunFor(random->Between(40s, 55s));
     original = Running();
@@ -46,8 +45,8 @@ struct ServedApp : MarathonSetup {
 
   Endpoints Running() {
     Endpoints endpoints;
-    for (const auto& task : marathon.truth().Of(app.id))
-      endpoints.insert(task.address);
+    for (const auto& task : tasks.Running(app.id))
+      endpoints.insert(task->address);
     return endpoints;
   }
   Endpoints Named() { return dns.Endpoints("_web._tcp.marathon"); }

@@ -7,8 +7,8 @@
 #include <memory>
 
 #include "scenarios/marathon/faults/checked_marathon.h"
-#include "scenarios/marathon/faults/operator.h"
 #include "scenarios/scenario.h"
+#include "sim/cluster/stack/operator.h"
 
 namespace quorate::scenarios {
 
@@ -23,17 +23,14 @@ struct MarathonSetup {
                 sim::StoreKind store, bool builtin_election)
       : world(world),
         random(world.NewRandom(kScenarioStream)),
-        cluster(world, {.agents = 3,
-                        .builtin_election = builtin_election,
-                        .frameworks = 0}),
-        group(world, cluster,
-              {.name = CheckedMarathon::kName,
-               .store = store,
-               .instances = instances},
-              factory),
-        client(world, cluster.network()),
-        marathon(world, cluster, group, client),
-        master(cluster, client) {
+        bed(world,
+            {.agents = 3,
+             .builtin_election = builtin_election,
+             .frameworks = 0},
+            {.name = CheckedMarathon::kName,
+             .store = store,
+             .instances = instances},
+            factory) {
     cluster.AwaitRegistered(120s);
     group.AwaitLeader();
   }
@@ -53,42 +50,40 @@ struct MarathonSetup {
 
   // From now on the hosts must always run between `fewest` and `most` tasks.
   void Require(const TestApp& app, size_t fewest, size_t most) {
-    marathon.truth().on_change = [this, id = app.id, fewest, most] {
-      const size_t running = marathon.truth().Of(id).size();
+    tasks.on_change = [this, id = app.id, fewest, most] {
+      const size_t running = tasks.Running(id).size();
       EXPECT_NOW(running >= fewest && running <= most);
     };
   }
 
   // Whether exactly the instances of `app` run, all with its command.
   bool Runs(const TestApp& app) {
-    const auto tasks = marathon.truth().Of(app.id);
-    return std::ssize(tasks) == app.instances &&
-           std::ranges::all_of(tasks, [&](const auto& task) {
-             return task.command == app.Command();
+    const auto running = tasks.Running(app.id);
+    return std::ssize(running) == app.instances &&
+           std::ranges::all_of(running, [&](const auto& task) {
+             return task->command() == app.Command();
            });
   }
 
   // The agent of one of the app's instances, or null.
   sim::AgentNode* AgentOf(const TestApp& app) {
-    const auto tasks = marathon.truth().Of(app.id);
-    for (sim::AgentNode* agent : cluster.agents()) {
-      if (!tasks.empty() && tasks.front().host == agent->name()) return agent;
-    }
-    return nullptr;
+    const auto running = tasks.Running(app.id);
+    return running.empty() ? nullptr : &running.front()->agent();
   }
 
   bool RunsOn(const TestApp& app, const sim::AgentNode& agent) {
-    return std::ranges::count(marathon.truth().Of(app.id), agent.name(),
-                              &sim::RunningTasks::Task::host) > 0;
+    return std::ranges::count(tasks.Running(app.id), &agent, &Task::host) > 0;
   }
 
   sim::World& world;
   const std::unique_ptr<io::Random> random;
-  sim::Cluster cluster;
-  sim::FrameworkHostGroup group;
-  sim::ApiClient client;
-  CheckedMarathon marathon;
-  Operator master;
+  sim::stack::Testbed bed;
+  sim::stack::Operator master{bed};
+  sim::Cluster& cluster = bed.cluster;
+  sim::FrameworkHostGroup& group = bed.marathon;
+  sim::stack::Instances& tasks = bed.instances;
+  sim::ApiClient& client = master.client;
+  CheckedMarathon marathon{bed, client};
 };
 
 }  // namespace quorate::scenarios

@@ -141,10 +141,10 @@ SCENARIO(SilentHost, ItsInstancesAreReplacedWithinSeconds) {
   s.AgentOf(s.app)->LosePower();
   if (world.seed() % 2 == 0) s.LoseLeaders();
   EXPECT_NOW(s.TimeToRestore(1min) <= 15s);
-  const size_t started = s.marathon.truth().started();
+  const size_t started = s.marathon.started();
   s.group.AwaitLeader().shell()->Abdicate("a suspicion must outlast the term");
   EXPECT_NOW(!world.RunUntil([&] { return !s.IsRestored(); }, 20s));
-  EXPECT_NOW(s.marathon.truth().started() == started);
+  EXPECT_NOW(s.marathon.started() == started);
 }
 
 SCENARIO(SilentHost, APauseOfFiveSecondsReplacesNothing) {
@@ -157,7 +157,7 @@ SCENARIO(SilentHost, APauseOfFiveSecondsReplacesNothing) {
   world.RunFor(20s);
   s.group.AwaitLeader().PauseFor(5s);
   world.RunFor(20s);
-  EXPECT_NOW(s.marathon.truth().started() == 3);
+  EXPECT_NOW(s.marathon.started() == 3);
 }
 
 SCENARIO(SilentHost, ItsRebootDoesNotEndTheReplacement) {
@@ -200,7 +200,7 @@ SCENARIO(SilentHost, ALateReportOfHealthDoesNotEndTheOldInstance) {
     agent->Restart();
     break;
   }
-  REQUIRE_SOON(s.marathon.truth().started() == 3, 60s);
+  REQUIRE_SOON(s.marathon.started() == 3, 60s);
   EXPECT_NOW(s.KeepsServingFor(5s));
   EXPECT_SOON(s.IsRestored(), 60s);
 }
@@ -229,7 +229,7 @@ SCENARIO(SilentHost, AnAppThatAllowsNoSurplusWaitsButLeavesDns) {
   world.RunFor(15s);
   EXPECT_NOW(s.Named() == s.Running() && s.Named().size() == 1);
   world.RunFor(55s);
-  EXPECT_NOW(s.marathon.truth().started() == 2);
+  EXPECT_NOW(s.marathon.started() == 2);
   EXPECT_NOW(s.TimeToRestore(2min) < 1min);
 }
 
@@ -298,7 +298,7 @@ SCENARIO(SilentHost, IsNotMistakenForInstancesThatAllHang) {
         process->Pause();
     }
   }
-  EXPECT_SOON(s.marathon.truth().started() == 6, 45s);
+  EXPECT_SOON(s.marathon.started() == 6, 45s);
   EXPECT_NOW(s.group.AwaitLeader().epoch() == epoch);
 }
 

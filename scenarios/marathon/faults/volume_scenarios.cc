@@ -19,7 +19,7 @@ struct VolumeSetup : MarathonSetup {
               const marathon::MarathonOptions& options = {})
       : MarathonSetup(world, 3, marathon::NewFactory(options)) {
     app.id = id;
-    marathon.EnableVolumes();
+    bed.EnableProvisioning();
     app.instances = instances;
     Deploy(app);
   }
@@ -27,23 +27,23 @@ struct VolumeSetup : MarathonSetup {
   // The ids of the instances whose tasks run.
   std::set<std::string> Running() {
     std::set<std::string> ids;
-    for (const auto& task : marathon.truth().Of(app.id)) {
-      ids.insert(sim::RunningTasks::InstanceOf(task.id));
+    for (const auto& task : tasks.Running(app.id)) {
+      ids.insert(task->instance_id());
     }
     return ids;
   }
 
   void Kill(bool wipe = false) {
-    const auto tasks = marathon.truth().Of(app.id);
-    REQUIRE_NOW(!tasks.empty());
-    marathon.KillTask(group.AwaitLeader(), tasks.front(), wipe);
+    const auto running = tasks.Running(app.id);
+    REQUIRE_NOW(!running.empty());
+    marathon.KillTask(group.AwaitLeader(), *running.front(), wipe);
     world.RunFor(5s);
     marathon.AwaitSettled(2min);
   }
 
   http::Response Ask(const std::string& method, const std::string& target,
                      const std::string& body = "") {
-    return client.Call(group.AwaitLeader().address(), method, target, body);
+    return master.AskMarathon(method, target, body);
   }
 
   void Delete() {
@@ -87,13 +87,13 @@ SCENARIO(MarathonVolumes, InstancesReturnToTheirData) {
   world.RunFor(s.random->Between(0s, 5s));
   s.group.AwaitLeader().Kill();
   s.marathon.AwaitSettled(3min);
-  s.marathon.truth().on_change = nullptr;
+  s.tasks.on_change = nullptr;
   for (sim::AgentNode* agent : s.cluster.agents()) agent->LosePower();
   s.cluster.AwaitLeader(60s).Kill();
   s.cluster.EndDisturbances();
   s.marathon.AwaitSettled(5min);
   EXPECT_NOW(s.Runs(s.app) && s.Running() == instances);
-  EXPECT_NOW(s.marathon.truth().started() == 10);
+  EXPECT_NOW(s.marathon.started() == 10);
   EXPECT_NOW(s.master.ReservedInstances() == instances);
 }
 
@@ -111,11 +111,11 @@ SCENARIO(MarathonVolumes, APodReturnsToItsDataUntilItIsWipedOrDeleted) {
   s.Kill(/*wipe=*/true);
   EXPECT_NOW(s.marathon.volumes().used() == 3);
 
-  const auto tasks = s.marathon.truth().Of(s.app.id);
+  const auto tasks = s.tasks.Running(s.app.id);
   REQUIRE_NOW(tasks.size() == 2);
   s.app.instances = 0;
   s.Deploy(s.app);
-  s.marathon.KillTask(s.group.AwaitLeader(), tasks.front(), /*wipe=*/true);
+  s.marathon.KillTask(s.group.AwaitLeader(), *tasks.front(), /*wipe=*/true);
   world.RunFor(10s);
   EXPECT_NOW(s.master.ReservedInstances().size() == 1);
   s.DeleteAndPurge();
@@ -126,7 +126,7 @@ SCENARIO(MarathonVolumes, APodReturnsToItsDataUntilItIsWipedOrDeleted) {
 
 SCENARIO(MarathonVolumes, AFailedDeploymentKeepsTheDataOfItsNewApps) {
   MarathonSetup s(world);
-  s.marathon.EnableVolumes();
+  s.bed.EnableProvisioning();
   const TestApp store{.id = "/db/store", .instances = 1, .minimum_health = 0.5};
   const TestApp front{
       .crashes = true, .verified = true, .dependency = store.id};
@@ -173,7 +173,7 @@ SCENARIO(MarathonVolumes, TheWaitReasonNamesTheWaysOutAfterADiskIsLost) {
   sim::AgentNode* agent = s.AgentOf(s.app);
   REQUIRE_NOW(agent != nullptr);
   const std::string old_id = agent->id();
-  const sim::RunningTasks::Task task = s.marathon.truth().Of(s.app.id).front();
+  const Task& task = *s.tasks.Running(s.app.id).front();
   s.marathon.volumes().MayRelease(*s.Running().begin());
   agent->LosePower();
   const auto parent = agent->files().Find("/var/lib", true);
@@ -201,8 +201,7 @@ SCENARIO(MarathonVolumes, TheWaitReasonNamesTheWaysOutAfterADiskIsLost) {
         absl::StrContains(s.WaitReason(), "mesos volume show /db/store"));
     const std::string volumes = "/v2/quorate/volumes/db/store";
     EXPECT_NOW(s.Ask("DELETE", volumes).status == 409);
-    s.Ask("DELETE",
-          volumes + "?instance=" + sim::RunningTasks::InstanceOf(task.id));
+    s.Ask("DELETE", volumes + "?instance=" + task.instance_id());
   }
   EXPECT_SOON(s.Running().size() == 1, 30s);
 }
@@ -219,12 +218,12 @@ SCENARIO(MarathonVolumes, ScalingDownKeepsVolumesUntilTheyAreWiped) {
   s.Deploy(s.app);
   EXPECT_NOW(s.Running() == all);
 
-  const auto tasks = s.marathon.truth().Of(s.app.id);
+  const auto tasks = s.tasks.Running(s.app.id);
   s.app.instances = 0;
   s.Deploy(s.app);
   EXPECT_NOW(s.master.ReservedInstances() == all);
-  for (const auto& task : tasks)
-    s.marathon.KillTask(s.group.AwaitLeader(), task, /*wipe=*/true);
+  for (const Task* task : tasks)
+    s.marathon.KillTask(s.group.AwaitLeader(), *task, /*wipe=*/true);
   world.RunFor(10s);
   s.marathon.AwaitSettled(1min);
   EXPECT_NOW(s.master.ReservedInstances().empty());
@@ -288,12 +287,8 @@ SCENARIO(MarathonVolumes, DeletionFreesAVolumeWhoseAgentHasANewId) {
   s.marathon.AwaitSettled(5min);
 }
 
-// The agent shuts down just before the first launch arrives, and returns
-// with a new id. The volume that was never created must not block the app.
-SCENARIO(MarathonVolumes, ALostFirstLaunchIsRepeatedOnAnAgentWithANewId) {
-  VolumeSetup s(world, 0);
-  sim::AgentNode& agent = *s.cluster.agents().front();
-  const std::string old_id = agent.id();
+// The agent shuts down just before the first launch arrives.
+void LoseFirstLaunch(sim::World& world, VolumeSetup& s, sim::AgentNode& agent) {
   s.app.constraint = R"("CLUSTER",")" + agent.ip() + "\"";
   s.app.instances = 1;
   agent.Pause();
@@ -307,13 +302,37 @@ SCENARIO(MarathonVolumes, ALostFirstLaunchIsRepeatedOnAnAgentWithANewId) {
                    s.marathon.state()->task_count() == 0,
                1min);
   REQUIRE_NOW(s.marathon.state()->ReservationsOf(s.app.id).size() == 1 &&
-              s.marathon.truth().started() == 0);
+              s.marathon.started() == 0);
+}
+
+// The volume that was never created must not block the app.
+SCENARIO(MarathonVolumes, ALostFirstLaunchIsRepeatedOnAnAgentWithANewId) {
+  VolumeSetup s(world, 0);
+  sim::AgentNode& agent = *s.cluster.agents().front();
+  const std::string old_id = agent.id();
+  LoseFirstLaunch(world, s, agent);
   agent.Restart();
   s.marathon.AwaitSettled(3min);
   EXPECT_NOW(s.Runs(s.app) && agent.id() != old_id);
   EXPECT_SOON(
       s.marathon.state() && s.marathon.state()->reservations.size() == 1,
       15min);
+}
+
+// Its record would be listed as a volume, and a later instance would wait for
+// that host, even if it has died by then.
+SCENARIO(MarathonVolumes, OneThatWasNeverCreatedIsDroppedWhileNothingWaits) {
+  VolumeSetup s(world, 0);
+  sim::AgentNode& agent = *s.cluster.agents().front();
+  LoseFirstLaunch(world, s, agent);
+  s.app.instances = 0;
+  s.marathon.Put(s.group.AwaitLeader(), s.app, /*force=*/true);
+  world.RunFor(10s);
+  if (s.random->Below(2) == 0) s.group.AwaitLeader().Kill();
+  s.cluster.EndDisturbances();
+  EXPECT_SOON(s.marathon.state() &&
+                  s.marathon.state()->ReservationsOf(s.app.id).empty(),
+              3min);
 }
 
 // The leader dies at a random point between the request and the first launch.
@@ -332,14 +351,14 @@ SCENARIO(MarathonVolumes, AnInterruptedReservationDoesNotLeak) {
 
 SCENARIO(MarathonVolumes, TheDataOfATaskThatWasNeverReportedIsKept) {
   VolumeSetup s(world, 0);
-  s.marathon.truth().on_change = [&] {
+  s.tasks.on_change = [&] {
     if (sim::AgentNode* agent = s.AgentOf(s.app))
       s.cluster.Cut({*agent}, s.cluster.Others(*agent));
   };
   s.app.instances = 1;
   s.Put(s.app);
   world.RunFor(5min);
-  s.marathon.truth().on_change = nullptr;
+  s.tasks.on_change = nullptr;
   const std::set<std::string> first = s.Running();
   ++s.app.revision;
   s.marathon.Put(s.group.AwaitLeader(), s.app, /*force=*/true);
@@ -357,7 +376,7 @@ SCENARIO(MarathonVolumes, AnInstanceStaysWithItsVolumeThroughADrain) {
   s.master.ScheduleMaintenance(*agent, s.client.process().clock().WallNow());
   world.RunFor(1min);
   EXPECT_NOW(s.master.MaintenanceAnswer() == "DECLINE");
-  EXPECT_NOW(s.marathon.truth().started() == 1);
+  EXPECT_NOW(s.marathon.started() == 1);
   s.master.CancelMaintenance();
   world.RunFor(5s);
   s.master.Drain(*agent);
@@ -383,7 +402,7 @@ SCENARIO(MarathonVolumes, AFailedDeploymentNeverStopsTheAppsThatItOmits) {
                3min);
   world.RunFor(30s);
   EXPECT_NOW(s.Runs(s.app) && s.marathon.state()->catalog.FindSpec(s.app.id));
-  s.marathon.truth().on_change = nullptr;
+  s.tasks.on_change = nullptr;
 }
 
 SCENARIO(MarathonVolumes, ARenameOnAFullClusterStopsTheOldAppIfThatHelps) {
@@ -601,7 +620,7 @@ SCENARIO(MarathonVolumes, TwoDrainsDoNotStopBothReplicas) {
   EXPECT_NOW(absl::StrContains(s.Ask("PUT", second).body, R"("needed")"));
   s.Ask("DELETE", first);
   EXPECT_NOW(absl::StrContains(s.Ask("PUT", second).body, R"("resident")"));
-  EXPECT_NOW(s.marathon.truth().started() == 2);
+  EXPECT_NOW(s.marathon.started() == 2);
 }
 
 }  // namespace

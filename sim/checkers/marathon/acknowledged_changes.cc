@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "sim/checkers/marathon/running_tasks.h"
 
 namespace quorate::sim {
 namespace {
@@ -21,6 +20,10 @@ bool MayBeDeletedAfter(const marathon::State& state, const std::string& app,
 
 }  // namespace
 
+const std::string& CommandOf(const marathon::RunSpec& spec) {
+  return spec.app() ? spec.app()->cmd : spec.pod()->containers.front().shell;
+}
+
 void AcknowledgedChanges::OnAcknowledged(
     const std::string& app, marathon::Version version,
     const std::optional<Definition>& definition) {
@@ -32,8 +35,7 @@ void AcknowledgedChanges::Check(const marathon::State& state) {
   for (const auto& [app, acknowledged] : newest_) {
     const marathon::RunSpecPtr spec = state.catalog.FindSpec(app);
     std::optional<Definition> stored;
-    if (spec)
-      stored = Definition{RunningTasks::CommandOf(*spec), spec->instances};
+    if (spec) stored = Definition{CommandOf(*spec), spec->instances};
     const bool superseded =
         spec ? spec->version > acknowledged.version
              : MayBeDeletedAfter(state, app, acknowledged.version);

@@ -13,6 +13,9 @@
 
 namespace quorate::sim {
 
+// The command of an app, or of a pod's first container.
+const std::string& CommandOf(const marathon::RunSpec& spec);
+
 class AcknowledgedChanges {
  public:
   // The fields that tell the definitions of one app apart.

@@ -4,7 +4,7 @@
 // * only a client's request or the end of the healthy period promotes;
 // * if the upgrade fails, the old definition is stored again.
 //
-// RunningTasks checks that the hosts end up running what is stored.
+// MarathonChecks checks that the hosts end up running what is stored.
 
 #ifndef QUORATE_SIM_CHECKERS_MARATHON_CANARY_LIMITS_H_
 #define QUORATE_SIM_CHECKERS_MARATHON_CANARY_LIMITS_H_

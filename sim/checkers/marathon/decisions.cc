@@ -96,11 +96,11 @@ bool Holds(const Constraint& constraint, const std::string& host,
 }  // namespace
 
 Decisions::Decisions(World& world, const marathon::State& state,
-                     const RunningTasks& truth,
+                     const std::set<std::string>& started,
                      const std::set<std::string>& requested_kills)
     : world_(world),
       state_(state),
-      truth_(truth),
+      started_(started),
       requested_kills_(requested_kills) {
   for (const auto& [app, workload] : state.workloads) {
     for (const auto& [id, instance] : workload.instances.all()) {
@@ -136,7 +136,7 @@ void Decisions::CheckKill(const Workload& workload, const Instance& victim) {
     // The leader cannot know yet of a task that has just died, but it must not
     // count one that never ran.
     left += !other.decommissioned && Serves(other) &&
-            truth_.HasStarted(other.tasks.front().id);
+            started_.contains(other.tasks.front().id);
   }
   const RunSpec& spec = *workload.active;
   int minimum = MinimumHealthy(spec);

@@ -17,17 +17,17 @@
 #include <string>
 
 #include "core/marathon/state/state.h"
-#include "sim/checkers/marathon/running_tasks.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim {
 
 class Decisions {
  public:
-  // `state` is what the leader has recovered. `requested_kills` holds the ids
-  // of tasks that a client has asked to kill. The references outlive this.
+  // `state` is what the leader has recovered. `started` holds the ids of the
+  // tasks that have run on a host, and `requested_kills` of those that a client
+  // has asked to kill. The references outlive this.
   Decisions(World& world, const marathon::State& state,
-            const RunningTasks& truth,
+            const std::set<std::string>& started,
             const std::set<std::string>& requested_kills);
 
   // Call after each event in which the leader ran.
@@ -44,7 +44,7 @@ class Decisions {
 
   World& world_;
   const marathon::State& state_;
-  const RunningTasks& truth_;
+  const std::set<std::string>& started_;
   const std::set<std::string>& requested_kills_;
   // The task of each instance seen so far, and whether it was decommissioned.
   std::map<std::string, bool> seen_;

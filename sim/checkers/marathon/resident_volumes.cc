@@ -4,7 +4,6 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "sim/checkers/marathon/running_tasks.h"
 #include "sim/world/containers.h"
 
 namespace quorate::sim {
@@ -16,20 +15,6 @@ constexpr char kVolumesDirectory[] = "/var/lib/mesos/volumes/roles/db";
 
 }  // namespace
 
-ResidentVolumes::~ResidentVolumes() {
-  for (const std::function<void()>& unwatch : unwatch_) unwatch();
-}
-
-void ResidentVolumes::Watch(Host& host) {
-  HostContainers& containers = host.containers();
-  const auto started = containers.on_command;
-  containers.on_command = [=, this, &host](const io::ContainerSpec& spec) {
-    if (started) started(spec);
-    OnCommand(host, spec);
-  };
-  unwatch_.emplace_back([=, &containers] { containers.on_command = started; });
-}
-
 void ResidentVolumes::Adopt(const std::string& instance_id, Host& host,
                             const std::string& path) {
   volumes_[instance_id] = {.host = &host,
@@ -38,12 +23,8 @@ void ResidentVolumes::Adopt(const std::string& instance_id, Host& host,
                            .adopted = true};
 }
 
-void ResidentVolumes::OnCommand(Host& host, const io::ContainerSpec& spec) {
-  const auto app = spec.environment.find("MARATHON_APP_ID");
-  if (app == spec.environment.end() || !absl::StartsWith(app->second, "/db/") ||
-      !absl::StartsWith(spec.arguments.back(), RunningTasks::kCommandPrefix)) {
-    return;
-  }
+void ResidentVolumes::OnStarted(const std::string& instance_id, Host& host,
+                                const io::ContainerSpec& spec) {
   const std::string& task = spec.environment.at("MESOS_TASK_ID");
   // Simulated containers have no mounts, so a pod's volume is looked up in the
   // sandbox of its executor.
@@ -57,15 +38,14 @@ void ResidentVolumes::OnCommand(Host& host, const io::ContainerSpec& spec) {
     return world_.Fail(absl::StrCat("task ", task, " has no volume"));
   }
   const FileSystem::NodePtr directory = *host.files().Find(*path, true);
-  Volume& volume = volumes_
-                       .try_emplace(RunningTasks::InstanceOf(task),
-                                    Volume{&host, *path, directory})
-                       .first->second;
+  Volume& volume =
+      volumes_.try_emplace(instance_id, Volume{&host, *path, directory})
+          .first->second;
   if (volume.directory != directory) {
     world_.Fail(
         absl::StrCat("task ", task, " has not got its instance's data"));
   }
-  one_writer_.Takes("the volume of " + RunningTasks::InstanceOf(task),
+  one_writer_.Takes("the volume of " + instance_id,
                     {host.name(), spec.id, task}, OneWriter::Overlap::kNever);
 }
 

@@ -12,11 +12,9 @@
 #ifndef QUORATE_SIM_CHECKERS_MARATHON_RESIDENT_VOLUMES_H_
 #define QUORATE_SIM_CHECKERS_MARATHON_RESIDENT_VOLUMES_H_
 
-#include <functional>
 #include <map>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "core/marathon/state/state.h"
 #include "sim/checkers/cluster/one_writer.h"
@@ -29,12 +27,10 @@ class ResidentVolumes {
   // Both arguments outlive this object.
   ResidentVolumes(World& world, OneWriter& one_writer)
       : world_(world), one_writer_(one_writer) {}
-  ~ResidentVolumes();
-  ResidentVolumes(const ResidentVolumes&) = delete;
-  ResidentVolumes& operator=(const ResidentVolumes&) = delete;
 
-  // `host` outlives this object.
-  void Watch(Host& host);
+  // A task of the resident instance has started. `host` outlives this object.
+  void OnStarted(const std::string& instance_id, Host& host,
+                 const io::ContainerSpec& spec);
   // A client wipes the instance, or its retention is about to end.
   void MayRelease(const std::string& instance_id) {
     releasable_.insert(instance_id);
@@ -59,13 +55,10 @@ class ResidentVolumes {
     bool adopted = false;
   };
 
-  void OnCommand(Host& host, const io::ContainerSpec& spec);
-
   World& world_;
   OneWriter& one_writer_;
   std::map<std::string, Volume> volumes_;  // By instance id.
   std::set<std::string> releasable_;
-  std::vector<std::function<void()>> unwatch_;
 };
 
 }  // namespace quorate::sim

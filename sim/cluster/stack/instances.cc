@@ -19,10 +19,14 @@ constexpr io::Duration kStartupTime = 1s;
 class WebServer final : public Program {
  public:
   WebServer(World& world, io::Environment& environment,
-            const io::Endpoint& address)
+            const io::Endpoint& address,
+            std::function<bool(const std::string& path)> refuses)
       : server_(environment.clock(), {},
-                [](const http::Request&, http::Responder responder) {
-                  responder.Send(http::Response::Text(200, "ok"));
+                [refuses = std::move(refuses)](const http::Request& request,
+                                               http::Responder responder) {
+                  responder.Send(refuses(request.path)
+                                     ? http::Response::Text(503, "")
+                                     : http::Response::Text(200, "ok"));
                 }),
         acceptor_(environment.network().Listen(
             address, [this](std::unique_ptr<io::Connection> connection) {
@@ -54,13 +58,13 @@ std::string Instance::ReadOnHost(const std::string& path) const {
   return file.ok() ? (*file)->content : "";
 }
 
-std::string Instance::DataDirectory() const {
+std::string Instance::DataDirectory(const std::string& path) const {
   if (spec.isolation != nullptr) {
     for (const io::Mount& mount : spec.isolation->mounts) {
-      if (mount.target.ends_with("/data")) return io::Unguard(mount.source);
+      if (mount.target.ends_with("/" + path)) return io::Unguard(mount.source);
     }
   }
-  return spec.directory + "/data";
+  return spec.directory + "/" + path;
 }
 
 std::string Instance::ToString() const {
@@ -68,11 +72,21 @@ std::string Instance::ToString() const {
                       address.port);
 }
 
+// A task id ends with the container's name and the incarnation.
+std::string Instance::instance_id() const {
+  const std::string id = task_id();
+  return id.substr(0, id.rfind('.', id.rfind('.') - 1));
+}
+
+int Instance::index() const {
+  return NumberOrZero(Variable("QUORATE_INSTANCE_INDEX"));
+}
+
 Instances::~Instances() {
   for (const std::function<void()>& unwatch : unwatch_) unwatch();
 }
 
-void Instances::Watch(Host& host) {
+void Instances::Watch(AgentNode& host) {
   HostContainers& containers = host.containers();
   const auto started = containers.on_command;
   const auto ended = containers.on_command_ended;
@@ -92,7 +106,10 @@ void Instances::Watch(Host& host) {
 }
 
 void Instances::OnCommand(Host& host, const io::ContainerSpec& spec) {
-  if (spec.id.find(".check-") != std::string::npos) return;
+  const auto container = spec.environment.find("MARATHON_CONTAINER_ID");
+  if (spec.id.find(".check-") != std::string::npos || spec.arguments.empty() ||
+      (container != spec.environment.end() && container->second == "side"))
+    return;
   Instance& instance = history_.emplace_back(
       Instance{.host = &host, .spec = spec, .started = world_.now()});
   instance.app = instance.Variable("MARATHON_APP_ID") +
@@ -107,7 +124,7 @@ void Instances::OnCommand(Host& host, const io::ContainerSpec& spec) {
   running_[spec.id] = &instance;
   NoteChange(instance, "starts");
   if (instance.Variable("LISTENS") == "true") ListenSoon(instance);
-  on_started(instance);
+  if (on_started) on_started(instance);
 }
 
 void Instances::ListenSoon(Instance& instance) {
@@ -118,8 +135,11 @@ void Instances::ListenSoon(Instance& instance) {
     instance.server = &instance.host->Start(
         absl::StrCat(instance.host->name(), "/port", instance.address.port),
         [this, &instance](io::Environment& environment) {
-          return std::make_unique<WebServer>(world_, environment,
-                                             instance.address);
+          return std::make_unique<WebServer>(
+              world_, environment, instance.address,
+              [this, &instance](const std::string& path) {
+                return refuses && refuses(instance, path);
+              });
         });
   });
 }
@@ -133,21 +153,39 @@ void Instances::OnCommandEnded(const std::string& container,
   instance.wait_status = status;
   if (status && instance.server != nullptr) instance.server->Terminate();
   NoteChange(instance, status ? "ends" : "is lost");
-  on_ended(instance);
+  if (on_ended) on_ended(instance);
 }
 
 void Instances::NoteChange(const Instance& instance, const char* verb) {
   if (!instance.app.starts_with('/')) return;
   last_change_ = world_.now();
   transcript_.Add(instance.ToString(), " ", verb);
+  ++changes_;
+  if (on_change) on_change();
 }
 
 void Instances::Crash(const Instance& instance) {
   running_.at(instance.spec.id)->sick_since = world_.now();
   transcript_.Add(instance.ToString(), " crashes");
+  Process* const killer =
+      instance.server != nullptr ? instance.server : instance.agent().process();
   const absl::Status killed =
-      instance.server->containers().Signal(instance.spec.id, SIGKILL);
+      killer->containers().Signal(instance.spec.id, SIGKILL);
   if (!killed.ok()) transcript_.Fail("cannot kill it: ", killed.message());
+}
+
+Instances::List Instances::Started(const std::string& app) const {
+  List list;
+  for (const Instance& instance : history_) {
+    if (instance.app == app) list.push_back(&instance);
+  }
+  return list;
+}
+
+Instances::List Instances::Running() const {
+  List list;
+  for (const auto& [container, instance] : running_) list.push_back(instance);
+  return list;
 }
 
 Instances::List Instances::Running(const std::string& app) const {

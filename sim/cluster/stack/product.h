@@ -24,8 +24,8 @@
 #include "sim/cluster/network/haproxy_node.h"
 #include "sim/cluster/stack/acme_server.h"
 #include "sim/cluster/stack/shared_hosts.h"
+#include "sim/cluster/stack/testbed.h"
 #include "sim/cluster/stack/webhook_server.h"
-#include "sim/models/provisioning/remote.h"
 #include "sim/swarms/plan/plan.h"
 #include "sim/user/shell/terminal.h"
 
@@ -50,19 +50,19 @@ std::vector<io::Endpoint> AddressesOf(const FrameworkHostGroup& group);
 // of a plan with steps start with it.
 void AddHeldSecretsDirectory(AgentNode& agent);
 
-struct Product {
+// The servers on the internet, which outlive the programs that call them.
+struct OutsideServers {
+  AcmeServer acme;
+  WebhookServer webhook;
+};
+
+struct Product : OutsideServers, Testbed {
   // Returns when the agents are registered and both frameworks have a leader.
   Product(World& world, const Plan& plan);
 
   cli::Variables Profile();
   bool has_zookeeper() const { return !cluster.zookeepers().empty(); }
 
-  Remote remote;
-  AcmeServer acme;
-  WebhookServer webhook;
-  Cluster cluster;
-  const framework_host::FrameworkFactory marathon_factory;
-  FrameworkHostGroup marathon;
   FrameworkHostGroup chronos;
   const std::vector<HaproxyNode*> balancers;
   const std::vector<DnsNode*> name_servers;

@@ -13,9 +13,7 @@ namespace quorate::sim::stack {
 Stack::Stack(World& world, const Plan& plan)
     : world(world),
       plan(plan),
-      transcript(world),
       product(world, plan),
-      instances(world, transcript),
       outages(world, plan, product, instances),
       faults(world, plan, product, outages, transcript),
       shop(plan),
@@ -25,7 +23,6 @@ Stack::Stack(World& world, const Plan& plan)
            .last_progress = [this] { return instances.last_change(); },
            .record = [this](const std::string& line) { transcript.Add(line); },
            .ensemble = &product.cluster.zookeeper()}) {
-  for (AgentNode* agent : product.cluster.agents()) instances.Watch(*agent);
   // No job of the swarm is concurrent.
   product.cluster.checks().one_writer().subject_of =
       [](const io::ContainerSpec& spec) -> std::string {
@@ -58,21 +55,6 @@ std::vector<const HaproxyNode*> Stack::SoundBalancers() {
       sound.push_back(each);
   }
   return sound;
-}
-
-std::string Stack::SourceOfMount(const Instance& instance,
-                                 const std::string& target) const {
-  for (const auto& [bundle, layers] : product.remote.mounts) {
-    if (!bundle.ends_with(instance.spec.id)) continue;
-    const json::Value config =
-        json::Parse(instance.ReadOnHost(bundle + "/config.json"))
-            .value_or(json::Value());
-    for (const json::Value& mount : config["mounts"].items()) {
-      if (mount["destination"].AsString() == target)
-        return std::string(mount["source"].AsString());
-    }
-  }
-  return "";
 }
 
 absl::StatusOr<Apps> Stack::StoredApps() {

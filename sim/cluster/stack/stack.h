@@ -41,9 +41,10 @@ struct Stack {
 
   // The load balancers that no fault keeps from following Marathon.
   std::vector<const HaproxyNode*> SoundBalancers();
-  // What the OCI bundle of `instance` mounts at `target`, or "".
   std::string SourceOfMount(const Instance& instance,
-                            const std::string& target) const;
+                            const std::string& target) const {
+    return product.SourceOfMount(instance, target);
+  }
   // The revision and count of the shop's apps, as `mesos show` has
   // them.
   absl::StatusOr<Apps> StoredApps();
@@ -56,9 +57,9 @@ struct Stack {
 
   World& world;
   const Plan& plan;
-  Transcript transcript;
   Product product;
-  Instances instances;
+  Transcript& transcript = product.transcript;
+  Instances& instances = product.instances;
   Outages outages;
   Faults faults;
   Shop shop;

@@ -15,7 +15,9 @@ using Kind = Plan::Kind;
 // Allows for the agents' longest back-off.
 constexpr io::Duration kFirstRegistration = std::chrono::seconds(120);
 
-ClusterOptions ClusterOptionsOf(const Plan& plan) {
+}  // namespace
+
+ClusterOptions HostsOf(const Plan& plan) {
   ClusterOptions options;
   options.quorum = static_cast<int>(plan.at("quorum"));
   options.masters = 2 * options.quorum - 1;
@@ -26,8 +28,7 @@ ClusterOptions ClusterOptionsOf(const Plan& plan) {
   return options;
 }
 
-FrameworkHostGroupOptions GroupOptionsOf(const Plan& plan,
-                                         const std::string& name) {
+FrameworkHostGroupOptions GroupOf(const Plan& plan, const std::string& name) {
   return {.name = name,
           .store = plan.at("zookeeper-store") != 0 ? StoreKind::kZooKeeper
                                                    : StoreKind::kLog,
@@ -35,8 +36,6 @@ FrameworkHostGroupOptions GroupOptionsOf(const Plan& plan,
           .max_record_bytes = size_t{16384} >> plan.at("small-records"),
           .snapshot_slack_bytes = size_t{131072} >> plan.at("many-snapshots")};
 }
-
-}  // namespace
 
 Plan DrawFrameworkHostPlan(io::Random& random, uint64_t max_agents) {
   Plan plan;
@@ -75,15 +74,45 @@ Plan DrawFrameworkHostPlan(io::Random& random, uint64_t max_agents) {
   return plan;
 }
 
+struct FrameworkHostSwarm::OwnHosts {
+  OwnHosts(World& world, const Plan& plan, const std::string& name,
+           const framework_host::FrameworkFactory& factory)
+      : cluster(world, HostsOf(plan)),
+        group(world, cluster, GroupOf(plan, name), factory),
+        client(world, cluster.network()) {}
+
+  Cluster cluster;
+  FrameworkHostGroup group;
+  ApiClient client;
+};
+
 FrameworkHostSwarm::FrameworkHostSwarm(
     World& world, const Plan& plan, const std::string& name,
     const framework_host::FrameworkFactory& factory)
     : world_(world),
       plan_(plan),
-      cluster_(world, ClusterOptionsOf(plan)),
-      group_(world, cluster_, GroupOptionsOf(plan, name), factory),
-      client_(world, cluster_.network()),
+      own_(std::make_unique<OwnHosts>(world, plan, name, factory)),
+      cluster_(own_->cluster),
+      group_(own_->group),
+      client_(own_->client),
       faults_(world, cluster_.network(), plan) {
+  Start();
+}
+
+FrameworkHostSwarm::FrameworkHostSwarm(World& world, const Plan& plan,
+                                       Cluster& cluster,
+                                       FrameworkHostGroup& group,
+                                       ApiClient& client)
+    : world_(world),
+      plan_(plan),
+      cluster_(cluster),
+      group_(group),
+      client_(client),
+      faults_(world, cluster_.network(), plan) {
+  Start();
+}
+
+void FrameworkHostSwarm::Start() {
   cluster_.AwaitRegistered(kFirstRegistration);
   group_.AwaitLeader();
   AddVictims();

@@ -26,6 +26,9 @@ namespace quorate::sim {
 // workload. With `max_agents` 0, faults affect only the framework and its
 // store.
 Plan DrawFrameworkHostPlan(io::Random& random, uint64_t max_agents);
+// The hosts that such a plan asks for.
+ClusterOptions HostsOf(const Plan& plan);
+FrameworkHostGroupOptions GroupOf(const Plan& plan, const std::string& name);
 
 class FrameworkHostSwarm {
  public:
@@ -33,6 +36,9 @@ class FrameworkHostSwarm {
   // and what `factory` refers to outlive the swarm.
   FrameworkHostSwarm(World& world, const Plan& plan, const std::string& name,
                      const framework_host::FrameworkFactory& factory);
+  // The same for hosts that the caller has made, and which outlive the swarm.
+  FrameworkHostSwarm(World& world, const Plan& plan, Cluster& cluster,
+                     FrameworkHostGroup& group, ApiClient& client);
   ~FrameworkHostSwarm();
 
   Cluster& cluster() { return cluster_; }
@@ -50,15 +56,19 @@ class FrameworkHostSwarm {
   void Heal();
 
  private:
+  struct OwnHosts;
+
+  void Start();
   void AddVictims();
   void AddFaults();
   void SetChronicFaults(bool on);
 
   World& world_;
   const Plan& plan_;
-  Cluster cluster_;
-  FrameworkHostGroup group_;
-  ApiClient client_;
+  const std::unique_ptr<OwnHosts> own_;
+  Cluster& cluster_;
+  FrameworkHostGroup& group_;
+  ApiClient& client_;
   FaultInjector faults_;
   const std::shared_ptr<bool> working_ = std::make_shared<bool>(true);
 };

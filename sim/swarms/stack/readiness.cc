@@ -1,4 +1,4 @@
-// An app listens at once, but is ready only after a while, and in some releases
+// An app listens, but is ready only after a while, and in some releases
 // never. It has a readiness check and a deadline.
 //
 // * An upgrade stops no ready instance before a successor is ready.
@@ -7,62 +7,32 @@
 // runs.
 
 #include <algorithm>
-#include <map>
 #include <optional>
 
 #include "absl/strings/match.h"
 #include "absl/strings/substitute.h"
-#include "core/base/http/server.h"
 #include "sim/swarms/stack/admin_feature.h"
 #include "sim/swarms/stack/features.h"
 
 namespace quorate::sim::stack {
 namespace {
 
-class WarmingServer final : public Program {
- public:
-  WarmingServer(io::Environment& environment, const io::Endpoint& address,
-                std::function<bool()> is_ready)
-      : server_(environment.clock(), {},
-                [is_ready = std::move(is_ready)](const http::Request&,
-                                                 http::Responder responder) {
-                  responder.Send({.status = is_ready() ? 200 : 503});
-                }),
-        acceptor_(environment.network()
-                      .Listen(address,
-                              [this](std::unique_ptr<io::Connection> accepted) {
-                                server_.Adopt(std::move(accepted), "");
-                              })
-                      .value()) {}
-
- private:
-  http::Server server_;
-  const std::unique_ptr<io::Acceptor> acceptor_;
-};
-
 class Readiness final : public AdminFeature {
  public:
   using AdminFeature::AdminFeature;
+
+  void SetUp() override {
+    stack_.instances.refuses = [this](const Instance& each, const auto&) {
+      return each.app == kApp && !IsReady(each);
+    };
+  }
 
   std::vector<Operation> Operations() override {
     return {{"readiness", [this](io::Random& random) { Release(random); }}};
   }
 
-  void OnStarted(const Instance& instance) override {
-    if (instance.app != kApp) return;
-    servers_[instance.spec.id] = &instance.host->Start(
-        instance.host->name() + "/" + instance.spec.id,
-        [this, &instance](io::Environment& environment) {
-          return std::make_unique<WarmingServer>(
-              environment, instance.address,
-              [this, &instance] { return IsReady(instance); });
-        });
-  }
-
   void OnEnded(const Instance& instance) override {
-    const auto server = servers_.extract(instance.spec.id);
-    if (server.empty() || !instance.wait_status) return;
-    server.mapped()->Terminate();
+    if (instance.app != kApp || !instance.wait_status) return;
     if (upgrade_began_ && IsReady(instance) &&
         BreaksSince("an upgrade waits for readiness", *upgrade_began_,
                     CountReady() < kInstances))
@@ -99,7 +69,7 @@ class Readiness final : public AdminFeature {
     const int revision = static_cast<int>(warm_up_.size());
     stack_.mesos.files["/warming.json"] = absl::Substitute(
         R"({"id": "$0", "cmd": "sleep 1000000", "cpus": 0.01, "mem": 8, )"
-        R"("instances": $1, "env": {"REVISION": "$2"}, )"
+        R"("instances": $1, "env": {"REVISION": "$2", "LISTENS": "true"}, )"
         R"("labels": {"QUORATE_DEPLOY_DEADLINE_SECONDS": "45"}, )"
         R"("portDefinitions": [{"port": 10900, "name": "http"}], )"
         R"("readinessChecks": [{"portName": "http", "intervalSeconds": 2, )"
@@ -136,7 +106,6 @@ class Readiness final : public AdminFeature {
   std::vector<io::Duration> warm_up_;  // Of the revisions from 1 on.
   std::optional<int> working_;         // The revision that surely is deployed.
   std::optional<io::Instant> upgrade_began_;
-  std::map<std::string, Process*> servers_;  // By container.
 };
 
 }  // namespace

@@ -1,28 +1,24 @@
-#include "scenarios/marathon/faults/operator.h"
+#include "sim/cluster/stack/operator.h"
 
-#include <utility>
-
+#include "absl/strings/ascii.h"
 #include "absl/strings/substitute.h"
 
-namespace quorate::scenarios {
+namespace quorate::sim::stack {
 
-void Operator::Drain(sim::AgentNode& agent) {
-  Post(
-      "/api/v1",
-      absl::Substitute(
-          R"({"type":"DRAIN_AGENT","drain_agent":{"agent_id":{"value":"$0"}}})",
-          agent.id()));
+std::string Operator::AgentCall(const std::string& type, AgentNode& agent) {
+  return absl::Substitute(R"({"type":"$0","$1":{"agent_id":{"value":"$2"}}})",
+                          type, absl::AsciiStrToLower(type), agent.id());
 }
 
-void Operator::Reactivate(sim::AgentNode& agent) {
-  Post("/api/v1",
-       absl::Substitute(R"({"type":"REACTIVATE_AGENT",)"
-                        R"("reactivate_agent":{"agent_id":{"value":"$0"}}})",
-                        agent.id()));
+void Operator::Drain(AgentNode& agent) {
+  Post("/api/v1", AgentCall("DRAIN_AGENT", agent));
 }
 
-void Operator::ScheduleMaintenance(const sim::AgentNode& agent,
-                                   io::WallTime start) {
+void Operator::Reactivate(AgentNode& agent) {
+  Post("/api/v1", AgentCall("REACTIVATE_AGENT", agent));
+}
+
+void Operator::ScheduleMaintenance(const AgentNode& agent, io::WallTime start) {
   Post("/maintenance/schedule",
        absl::Substitute(
            R"({"windows":[{"machine_ids":[{"hostname":"$0","ip":"$0"}],)"
@@ -33,18 +29,28 @@ void Operator::ScheduleMaintenance(const sim::AgentNode& agent,
 void Operator::CancelMaintenance() { Post("/maintenance/schedule", "{}"); }
 
 void Operator::Post(const std::string& path, const std::string& body) {
-  if (const sim::MasterNode* leader = cluster_.Leader()) {
-    client_.Send(leader->address(), "POST", path, body,
-                 [](const http::Response&) {});
+  if (const MasterNode* leader = bed_.cluster.Leader()) {
+    client.Send(leader->address(), "POST", path, body,
+                [](const http::Response&) {});
   }
 }
 
+http::Response Operator::AskMarathon(const std::string& method,
+                                     const std::string& target,
+                                     const std::string& body) {
+  return client.Call(bed_.marathon.AwaitLeader().address(), method, target,
+                     body);
+}
+
+http::Response Operator::AskMaster(const std::string& method,
+                                   const std::string& target,
+                                   const std::string& body) {
+  return client.Call(bed_.cluster.AwaitLeader(Cluster::kLeaderBound).address(),
+                     method, target, body);
+}
+
 json::Value Operator::Get(const std::string& path) {
-  const sim::MasterNode& leader =
-      cluster_.AwaitLeader(sim::Cluster::kLeaderBound);
-  auto body = json::Parse(client_.Call(leader.address(), "GET", path).body);
-  if (!body.ok()) return {};
-  return *std::move(body);
+  return json::Parse(AskMaster("GET", path).body).value_or(json::Value());
 }
 
 std::string Operator::MaintenanceAnswer() {
@@ -78,4 +84,4 @@ double Operator::Reserved(const std::string& name) {
   return sum;
 }
 
-}  // namespace quorate::scenarios
+}  // namespace quorate::sim::stack
