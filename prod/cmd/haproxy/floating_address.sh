@@ -42,11 +42,9 @@ configuration() {
   local probe link
   probe="$(command -v curl) -so /dev/null -m 3"
   probe+=" http://127.0.0.1:$port/_quorate/health"
-  # Unlike the port, the socket answers while clients fill HAProxy. The HAProxy
-  # of an earlier release lacks it.
-  if $probe -m 1 --unix-socket "$SOCKET"; then
-    probe+=" --unix-socket $SOCKET"
-  fi
+  # Unlike the port, the socket answers while clients fill HAProxy. Each probe
+  # tries both, since HAProxy lacks the socket after a return to release 3.5.
+  local socket="--unix-socket $SOCKET"
   link=$(ip -o -4 route show match "$address" scope link |
     awk '{ print $3; exit }')
   cat <<END
@@ -58,12 +56,12 @@ global_defs {
   enable_script_security
 }
 vrrp_script answers {
-  script "$probe"
+  script "/bin/sh -c '$probe $socket || $probe'"
   timeout 4
   fall 2
 }
 vrrp_script fit {
-  script "$probe --fail"
+  script "/bin/sh -c '$probe -f $socket || $probe -f'"
   timeout 4
   fall 2
   weight 50
