@@ -69,6 +69,8 @@ class Layout:
     # Further flags for every master, every agent.
     master_flags: tuple = ()
     agent_flags: tuple = ()
+    # What each agent offers besides its ports.
+    agent_resources: str = "cpus:2;mem:1024;disk:4096"
     # 0 leaves the framework out.
     marathon_port: int = 8080
     chronos_port: int = 4400
@@ -329,8 +331,9 @@ class LocalCluster:
                     "--work_dir=%s" % (process.folder / "work"),
                     "--runtime_dir=%s" % self._runtime_dir(process),
                     "--launcher_dir=%s" % self.bin,
-                    "--resources=cpus:2;mem:1024;disk:4096;ports:[%d-%d]"
-                    % task_ports(index, process.folder),
+                    "--resources=%s;ports:[%d-%d]"
+                    % (self.layout.agent_resources,
+                       *task_ports(index, process.folder)),
                     "--attributes=rack:r%d" % (index + 1),
                     # The default deletes the logs of ended tasks at once on a
                     # disk that is 90% full, as a developer's often is.
