@@ -33,6 +33,7 @@ PORT = 8001
 ROLL_CALL_PORT = 8002
 REPLICAS = 30
 SITE = "shop.test"
+SITES = 1000
 PATIENCE_SECONDS = 180
 NGINX = b"""daemon off; user root; events { worker_connections 1000; }
 http { access_log off; server { listen 80; return 200 ok; } }"""
@@ -188,8 +189,8 @@ class Bench:
         return self._port_rates(system, self._web() | {"ports": ports},
                                 "a port with `mode: host`")
 
-    def route(self, system: systems.System) -> Figures:
-        system.write_route(self._nginx, SITE, self._certificate)
+    def _route_rate(self, system: systems.System, others: list[str]) -> float:
+        system.write_route(self._nginx, SITE, self._certificate, others)
         system.time(system.commands.deploy)
         url, header = f"https://{system.ip}/", "--header=Host: " + SITE
         subprocess.run(
@@ -198,7 +199,18 @@ class Bench:
             check=True, stdout=subprocess.DEVNULL)
         rate = self._rate(url, header)
         system.time(system.commands.remove)
-        return {"requests through an HTTPS route, 1/s": rate}
+        system.remove_other_sites(others)
+        return rate
+
+    def route(self, system: systems.System) -> Figures:
+        return {"requests through an HTTPS route, 1/s":
+                self._route_rate(system, [])}
+
+    def sites(self, system: systems.System) -> Figures:
+        """The other sites precede SITE in each proxy's configuration."""
+        others = [f"other{i}.test" for i in range(SITES - 1)]
+        return {f"requests through an HTTPS route among {SITES:,} sites, 1/s":
+                self._route_rate(system, others)}
 
     def scale(self, system: systems.System) -> Figures:
         """A replica counts when it has connected to this process."""
@@ -226,12 +238,12 @@ class Bench:
                 check_cpu(system, self._flags.seconds)}
 
 
-# The first needs hosts that have never run a container, and the last leaves a
-# certificate in the load balancer.
+# The first needs hosts that have never run a container, and the last two leave
+# a certificate in the load balancer.
 MEASURES: dict[str, Callable[[Bench, systems.System], Figures]] = {
     each.__name__: each for each in (Bench.idle, Bench.deploy, Bench.pull,
                                      Bench.port, Bench.host_port, Bench.scale,
-                                     Bench.checks, Bench.route)}
+                                     Bench.checks, Bench.route, Bench.sites)}
 
 
 def parse() -> argparse.Namespace:

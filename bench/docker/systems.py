@@ -27,16 +27,19 @@ _PROXY = """daemon off; user root; worker_processes auto; events {}
 http {
   access_log /dev/stdout;
   upstream web { server web; keepalive 64; }
-  server {
-    listen 443 ssl; server_name %s; ssl_protocols TLSv1.2 TLSv1.3;
-    ssl_certificate /proxy/site.pem; ssl_certificate_key /proxy/site.pem;
+  server_names_hash_max_size 8192;
+  ssl_protocols TLSv1.2 TLSv1.3;
+  ssl_certificate /proxy/site.pem; ssl_certificate_key /proxy/site.pem;
+%s}"""
+_SERVER = """  server {
+    listen 443 ssl; server_name %s;
     location / {
       proxy_pass http://web; proxy_http_version 1.1;
       proxy_set_header Connection ""; proxy_set_header Host $host;
       proxy_set_header X-Forwarded-For $remote_addr;
     }
   }
-}"""
+"""
 _CALLS = "run/runtime-calls"
 _TRIALS = 200
 
@@ -79,8 +82,13 @@ class System(abc.ABC):
             {"services": {"web": service, **others}})})
 
     @abc.abstractmethod
-    def write_route(self, nginx: str, name: str, certificate: str) -> None:
-        """Serves the image as https://NAME. `certificate` includes its key."""
+    def write_route(self, nginx: str, name: str, certificate: str,
+                    others: list[str]) -> None:
+        """Serves the image as https://NAME. `certificate` includes its key.
+        The proxy also has a route for each name in `others`."""
+
+    def remove_other_sites(self, others: list[str]) -> None:
+        """Removes those of write_route, unless they are part of the project."""
 
     def time(self, command: str) -> Timing:
         return Timing(*map(float, self.host.run(f"""cd shop
@@ -113,13 +121,29 @@ class Quorate(System):
                      scale="mesos scale web {}",
                      execute="mesos exec web true", remove="mesos down"))
 
-    def write_route(self, nginx: str, name: str, certificate: str) -> None:
+    def write_route(self, nginx: str, name: str, certificate: str,
+                    others: list[str]) -> None:
         (self.host.root / "etc/site.pem").write_text(certificate)
         self.host.run("""
             echo /etc/site.pem >/etc/marathon-haproxy/conf/ssl_certs
             systemctl restart marathon-haproxy""")
         self.write({"image": nginx, "expose": [80],
                     "labels": {"HAPROXY_0_VHOST": name}})
+        if not others:
+            return
+        founded.write(self.host, {"others.json": json.dumps({
+            "id": "/others", "apps": [
+                {"id": each, "cmd": "true", "instances": 0,
+                 "portDefinitions": [{"port": 0}],
+                 "labels": {"HAPROXY_GROUP": "external",
+                            "HAPROXY_0_VHOST": each}} for each in others]})})
+        self.host.run(f"""mesos deploy others.json
+            timeout 60 sh -c 'until grep -rqF {others[-1]} \
+                /var/lib/marathon-haproxy/; do sleep 1; done'""")
+
+    def remove_other_sites(self, others: list[str]) -> None:
+        if others:
+            self.host.run("mesos delete --group others")
 
 
 class Docker(System):
@@ -144,9 +168,11 @@ class Docker(System):
         self._with_bundle = self._seconds_of("./trial --bundle .") - bare
         self._without_bundle = self._seconds_of("./trial state") - bare
 
-    def write_route(self, nginx: str, name: str, certificate: str) -> None:
+    def write_route(self, nginx: str, name: str, certificate: str,
+                    others: list[str]) -> None:
+        servers = "".join(_SERVER % each for each in (*others, name))
         founded.write(self.host, {"shop/proxy/site.pem": certificate,
-                                  "shop/proxy/nginx.conf": _PROXY % name})
+                                  "shop/proxy/nginx.conf": _PROXY % servers})
         self.write({"image": nginx}, proxy={
             "image": nginx, "command": "nginx -c /proxy/nginx.conf",
             "depends_on": ["web"], "ports": ["443:443"],

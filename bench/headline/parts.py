@@ -108,9 +108,9 @@ class Parts:
         cwd = f"{self._binaries[OURS]}/bench/docker/docker.runfiles/quorate"
         flags = "docker", f"--rounds={rounds}", "--only", "idle"
         pair = self._run(*flags, "--seconds=1", cwd=cwd)
-        rows = self._run(*flags, "deploy", "pull", "port", "scale", "checks",
-                         "route", "--seconds=10", "--also", self._previous,
-                         cwd=cwd)
+        rows = self._run(*flags, "deploy", "pull", "port", "host_port", "scale",
+                         "checks", "route", "sites", "--seconds=10", "--also",
+                         self._previous, cwd=cwd)
         # Two of our hosts share pages, which lowers the PSS of each. Docker is
         # therefore compared with one alone.
         memory = "memory of an empty host, MiB"
