@@ -67,6 +67,9 @@ class Terminal {
   // Ctrl-C too, and is not shown. The caller must end that before it exits.
   virtual void SetRaw(bool is_raw) = 0;
 
+  // If kInterrupt or kTerminate ends the process, it first writes `text` to
+  // standard error. It still ends by that signal, so that a script stops too.
+  virtual void SetLastWords(const std::string& text) = 0;
   // From now on, these signals do not end the process, and the event loop calls
   // `handler` instead. Call it at most once, and before any work queue exists.
   virtual void HandleSignals(std::function<void(Signal)> handler) = 0;

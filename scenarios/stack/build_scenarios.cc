@@ -58,10 +58,10 @@ SCENARIO(BuiltImages, AreComparedWithTheirSourcesInADryRun) {
   BuiltBlog s(world);
   s.Deploy(1);
   s.Expect(s.Deploy(1, "--dry-run"), "nothing to change");
-  s.Expect(s.Deploy(2, "--dry-run"), "/container/docker/image");
+  s.Expect(s.Deploy(2, "--dry-run"), "  image: built.internal/blog/web");
   const std::string unknown = s.Deploy(1, "--dry-run --pull");
   s.Expect(unknown, "assumes that this image changes");
-  s.Expect(unknown, "/container/docker/image");
+  s.Expect(unknown, "  image: built.internal/blog/web");
   world.RunFor(10s);
   s.Expect(s.Copies(), "111");
 }

@@ -150,8 +150,8 @@ SCENARIO(Commits, AreRetriedReplacedAndCancelledDuringTheirBuilds) {
   s.Expect(output, "deployed, commit c2");
   // The change of the image has two short digests, and no label repeats them.
   const size_t old_image = output.find("/blog/web@sha256:");
-  s.Expect(output.substr(old_image + sizeof("/blog/web@sha256:") - 1 + 12, 4),
-           "\" ->");
+  s.Expect(output.substr(old_image + sizeof("/blog/web@sha256:") - 1 + 12, 3),
+           " ->");
   EXPECT_NOW(!absl::StrContains(output, "QUORATE_IMAGE"));
   s.Push({GitServer::ComposeOf(3), 500min}, "deploying");
   s.Await("the build has begun");

@@ -23,7 +23,7 @@ SCENARIO(Plan, AnOutageIsAnnouncedUnlessTheVolumeIsShared) {
   s.Expect(deploy("first", "false"), true, "succeeded");
   const sim::stack::Exit upgrade = deploy("hunter2", "false");
   s.Expect(upgrade, true, "outage: /stall/web: It is down until");
-  s.Expect(upgrade, true, "/env/KEY: changed");
+  s.Expect(upgrade, true, "  environment.KEY: changed");
   s.Require(!absl::StrContains(upgrade.output, "hunter2"),
             "no value of a variable is printed");
   s.Expect(s.Run("environment: [KEY=sesame]", {80},
@@ -96,7 +96,7 @@ SCENARIO(Plan, ARestartFollowsTheFile) {
         name);
     const size_t starts = s.stack.instances.history().size();
     s.Expect(s.stack.mesos.Run(absl::StrCat("restart ", name)), true,
-             "/labels/QUORATE_IMAGE");
+             "  image: registry.test/a:1@sha256:");
     s.Require(s.stack.instances.history().size() == starts + 1,
               "the upgrade is the restart");
   }
@@ -110,8 +110,7 @@ SCENARIO(Plan, ARestartSaysThatAMovedTagCostsTheFiles) {
   for (const std::string restart : {"restart stall/web", "restart stall"}) {
     const sim::stack::Exit kept = s.stack.mesos.Run(restart + " --no-pull");
     s.Expect(kept, true, "succeeded");
-    s.Require(!absl::StrContains(kept.output, "QUORATE_IMAGE"),
-              "the image stays");
+    s.Require(!absl::StrContains(kept.output, "  image: "), "the image stays");
     s.Expect(s.stack.mesos.Run(restart + " --dry-run"), true, loss);
   }
   s.Expect(s.stack.mesos.Run("restart stall"), true, loss);

@@ -1,11 +1,12 @@
 #include "core/base/files/log_lines.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <chrono>
 #include <memory>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -110,7 +111,13 @@ class LineScan {
  public:
   LineScan(io::Disk& disk, const Attached& log,
            const std::vector<uint64_t>& starts, const LineQuery& query)
-      : disk_(disk), log_(log), starts_(starts), query_(query) {}
+      : disk_(disk), log_(log), starts_(starts), query_(query) {
+    if (query.search.empty()) return;
+    RE2::Options options(RE2::Quiet);
+    options.set_literal(true);
+    options.set_case_sensitive(false);
+    search_.emplace(query.search, options);
+  }
 
   absl::StatusOr<LinePage> Run() {
     ASSIGN_OR_RETURN(const Content extent, Read(query_.offset, 1));
@@ -150,8 +157,10 @@ class LineScan {
     return bytes_ >= query_.length || page_.lines.size() >= kMaxPageItems;
   }
   bool Matches(absl::string_view line) const {
-    return query_.search.empty() ||
-           absl::StrContains(absl::AsciiStrToLower(line), query_.search);
+    // A text that is not in UTF-8 has no case, and must match exactly.
+    return search_ && search_->ok()
+               ? RE2::PartialMatch({line.data(), line.size()}, *search_)
+               : absl::StrContains(line, query_.search);
   }
 
   absl::StatusOr<LinePage> RestOfMovedFile() {
@@ -280,6 +289,7 @@ class LineScan {
   const Attached& log_;
   const std::vector<uint64_t>& starts_;
   const LineQuery& query_;
+  std::optional<RE2> search_;
   LinePage page_;
   // The part of the stream that is within the query's times.
   uint64_t from_ = 0;
@@ -314,8 +324,7 @@ absl::StatusOr<LineQuery> ParseLineQuery(
     *number = value;
   }
   if (length) parsed.length = std::clamp<uint64_t>(*length, 1, kMaxLinesBytes);
-  if (query.contains("search"))
-    parsed.search = absl::AsciiStrToLower(query.at("search"));
+  if (query.contains("search")) parsed.search = query.at("search");
   if (parsed.search.size() <= kMaxSearchBytes) return parsed;
   return absl::InvalidArgumentError(absl::StrCat(
       "Expecting 'search' to have at most ", kMaxSearchBytes, " bytes."));

@@ -28,7 +28,7 @@ struct LineQuery {
   std::optional<uint64_t> tail;
   std::optional<uint64_t> since;
   std::optional<uint64_t> until;  // Exclusive.
-  std::string search;             // In lower case.
+  std::string search;             // In either case.
   uint64_t length = kMaxLinesBytes;
   bool whole = false;  // Holds back a last line that has no end yet.
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,7 +24,10 @@
 #include "core/cli/commands/project_commands.h"
 #include "core/cli/commands/replica_commands.h"
 #include "core/cli/commands/service_names.h"
+#include "core/cli/commands/service_sets.h"
+#include "core/cli/deploy/lines.h"
 #include "core/cli/workloads/history.h"
+#include "core/definitions/json/object.h"
 #include "core/definitions/spec/id.h"
 #include "core/definitions/spec/labels.h"
 #include "core/definitions/spec/version.h"
@@ -40,7 +44,9 @@ namespace quorate::cli::commands {
 namespace {
 
 constexpr char kScaleUsage[] = R"(usage: mesos scale [flags] NAME INSTANCES
+       mesos scale [flags] SERVICE=INSTANCES...
 example: mesos scale shop/web 3
+         mesos scale web=2 worker=3
 
 Sets the number of instances of a service. If a new instance fails, the earlier
 number is restored, and the command exits with 3. If the service has an earlier
@@ -51,12 +57,13 @@ exits with 3.
                     has moved, which drops its files outside volumes
 )";
 
-constexpr char kRestartUsage[] = R"(usage: mesos restart [flags] [NAME]
+constexpr char kRestartUsage[] = R"(usage: mesos restart [flags] [NAME...]
 example: mesos restart shop/web
 
 Replaces the instances of a service, as many at a time as in an upgrade. If a
 new instance fails, the command exits with 3. NAME may also be one replica, such
-as shop/db-2.
+as shop/db-2. Several names are services of one project. A restart reads no
+file, and says so if those of this directory have changed.
 
 For a Compose project, by default that of this directory, restarts the services
 in the order of their dependencies, except stopped ones and those that run once.
@@ -68,14 +75,17 @@ containers. The command says so first, and asks on a terminal.
   --no-pull         keeps the image, and so the files, although a tag has moved
 )";
 
-constexpr char kStopUsage[] = R"(usage: mesos stop [flags] [NAME]
+constexpr char kStopUsage[] = R"(usage: mesos stop [flags] [NAME...]
 example: mesos stop shop
+         mesos stop --keep-stopped shop/worker
 
-Scales a service to 0 and keeps its definition; 'mesos scale' starts it again.
-For a Compose project, stops all its services until 'mesos start'. For a job,
-ends its current runs and keeps its schedule. The default is the project of this
-directory.
+Stops a Compose project or some of its services until 'mesos start NAME' or the
+next deployment. Another service is scaled to 0, and 'mesos scale' starts it
+again. For a job, ends its current runs and keeps its schedule. The default is
+the project of this directory.
 
+  --keep-stopped    deployments, commits and rollbacks update the services, but
+                    leave them stopped; it also takes a scheduled service
 )";
 
 constexpr char kDeleteUsage[] = R"(usage: mesos delete [flags] NAME
@@ -119,7 +129,12 @@ constexpr char kNothingChanged[] = "dry run: nothing was changed";
 [[noreturn]] void ReplacePod(Session& session, const Workload& app,
                              const json::Value& definition,
                              const DeployOptions& options) {
-  SubmitChange(session, app, "PUT", "?", json::ToText(definition), options);
+  // The definition is a copy, which must not undo the work that it waits for.
+  const std::string query =
+      options.queue == true
+          ? absl::StrCat("?ifVersion=", definition["version"].AsString(), "&")
+          : "?";
+  SubmitChange(session, app, "PUT", query, json::ToText(definition), options);
 }
 
 json::Value StoredPod(Session& session, const Workload& pod) {
@@ -158,11 +173,12 @@ std::vector<std::string> PausedJobsOf(Session& session, const Workload& app) {
 }
 
 // Returns the ids that it has upgraded, which need no further restart. Exits if
-// that fails, or if nothing is left to restart.
+// that fails or, unless `always_returns`, if they are all that run.
 std::vector<std::string> UpgradeMovedTags(Session& session,
                                           const std::vector<std::string>& ids,
                                           DeployOptions options,
-                                          bool with_stopped = false) {
+                                          bool with_stopped = false,
+                                          bool always_returns = false) {
   if (ids.empty()) return {};
   const MovedTags moved = FindMovedTags(
       session, std::string(marathon::ParentId(ids.front())), ids, with_stopped);
@@ -179,29 +195,138 @@ std::vector<std::string> UpgradeMovedTags(Session& session,
                       .body = json::ToText(json::Value(moved.apps))};
   for (const json::Value& app : moved.apps)
     file.ids.emplace_back(app["id"].AsString());
-  options.detach &= moved.covers_all;  // The restart of the others must follow.
+  const bool is_last = moved.covers_all && !always_returns;
+  options.detach &= is_last;  // The restart of the others must follow.
+  // These labels are a copy, which would undo the work that it has waited for.
+  options.queue.reset();
   const DeployResult result = RunDeployment(session, file, options);
-  if (result.kind != DeployResult::Kind::kSucceeded || moved.covers_all)
+  if (result.kind != DeployResult::Kind::kSucceeded || is_last)
     ExitWith(session, result);
   return file.ids;
+}
+
+void ExceptFromRestart(Session& session, const std::string& project,
+                       const std::vector<std::string>& ids,
+                       DefinitionFile& restart) {
+  if (ids.empty()) return;
+  const auto list = session.Check(session.AskMarathon<answers::ProjectList>(
+      {.target = answers::kProjectsPath + client::IdPath(project)}));
+  if (std::ranges::count(list.features(), answers::kListsInBodyFeature) > 0) {
+    restart.body = marathon::ObjectText(
+        [&](marathon::ObjectWriter& out) { out.Put("except", ids); });
+    return;
+  }
+  for (const std::string& id : ids)
+    absl::StrAppend(&restart.target, "except=", http::PercentEncode(id), "&");
 }
 
 [[noreturn]] void RestartServices(Session& session,
                                   const answers::Project& project, bool pull,
                                   const DeployOptions& options) {
-  std::string target =
+  NoteUndeployedEdits(session, answers::ToVector(project.services()));
+  DefinitionFile restart = {
       absl::StrCat(answers::kProjectsPath, client::IdPath(project.id()),
-                   "::restart", QueryOfVerifiedRoute(options));
+                   "::restart", QueryOfVerifiedRoute(options)),
+      "", answers::ToVector(project.services()), "POST"};
   if (pull) {
-    for (const std::string& id : UpgradeMovedTags(
-             session, answers::ToVector(project.services()), options))
-      absl::StrAppend(&target, "except=", http::PercentEncode(id), "&");
+    ExceptFromRestart(session, project.id(),
+                      UpgradeMovedTags(session, restart.ids, options), restart);
   }
-  ExitWith(
-      session,
-      RunDeployment(session,
-                    {target, "", answers::ToVector(project.services()), "POST"},
-                    options));
+  ExitWith(session, RunDeployment(session, restart, options));
+}
+
+[[noreturn]] void RestartSeveral(Session& session,
+                                 const std::vector<std::string>& words,
+                                 bool pull, const DeployOptions& options) {
+  std::vector<std::string> ids = IdsOfServices(FindServiceSet(session, words));
+  RequireComposeServices(session, ids, "restart it with a command of its own");
+  NoteUndeployedEdits(session, ids);
+  if (pull) {
+    for (const std::string& id :
+         UpgradeMovedTags(session, ids, options, /*with_stopped=*/false,
+                          /*always_returns=*/true))
+      std::erase(ids, id);
+  }
+  if (ids.empty())
+    ExitWith(session,
+             {.message = options.dry_run ? kNothingChanged
+                                         : "the services are upgraded"});
+  ExitWith(session,
+           RunDeployment(session,
+                         RequestForServices(ids, "restart-services", options),
+                         options));
+}
+
+void NoteThatStopLasts(Session& session, const std::vector<std::string>& ids) {
+  session.Progress(
+      Printable(absl::StrCat("after this stop, deployments leave ", SomeOf(ids),
+                             " stopped until 'mesos start NAME'")));
+}
+
+[[noreturn]] void StopServices(Session& session,
+                               const std::vector<Workload>& services,
+                               bool lasts, const DeployOptions& options) {
+  const std::vector<std::string> ids = IdsOfServices(services);
+  std::vector<std::string> paused_jobs;
+  std::map<std::string, int64_t> instances;
+  for (const Workload& each : services) {
+    instances[each.id] = 0;
+    for (std::string& job : PausedJobsOf(session, each))
+      paused_jobs.push_back(std::move(job));
+  }
+  if (lasts) {
+    RequireComposeServices(
+        session, ids,
+        "leave out --keep-stopped, and deploy with --keep-instances");
+    NoteThatStopLasts(session, ids);
+  }
+  ExitWith(session, RunDeployment(
+                        session,
+                        lasts ? RequestForServices(ids, "keep-stopped", options)
+                              : RequestToScale(instances),
+                        options, paused_jobs));
+}
+
+// The names and their numbers, from "NAME NUMBER" or from "NAME=NUMBER...".
+std::pair<std::vector<std::string>, std::vector<int64_t>> ParseScaling(
+    Session& session, std::vector<std::string> words) {
+  if (words.size() == 2 && words[0].find('=') == words[0].npos &&
+      words[1].find('=') == words[1].npos)
+    words = {absl::StrCat(words[0], "=", words[1])};
+  std::vector<std::string> names;
+  std::vector<int64_t> numbers;
+  for (const std::string& word : words) {
+    const size_t equals = word.find('=');
+    if (equals == 0 || equals == word.npos)
+      session.FailUsage(
+          words.size() == 1 && equals != 0
+              ? "an argument is missing; write the number of instances, as in "
+                "'web 3' or web=3"
+              : "write each service with its number, as in web=2 worker=3");
+    const std::string number = word.substr(equals + 1);
+    names.push_back(word.substr(0, equals));
+    // "+1" would be taken for one more instance.
+    if (number.find_first_not_of("0123456789") != number.npos ||
+        !absl::SimpleAtoi(number, &numbers.emplace_back()))
+      session.FailUsage(absl::StrCat(
+          "'", Printable(number), "' is not a number of instances, such as 3"));
+  }
+  return {names, numbers};
+}
+
+[[noreturn]] void ScaleSeveral(Session& session,
+                               const std::vector<Workload>& services,
+                               const std::vector<int64_t>& numbers, bool pull,
+                               const DeployOptions& options) {
+  std::map<std::string, int64_t> instances;
+  bool starts = false;
+  for (size_t i = 0; i < services.size(); ++i) {
+    instances[services[i].id] = numbers[i];
+    starts |= numbers[i] > 0 && services[i].app().instances() == 0;
+  }
+  if (pull || starts)
+    StartServices(session, RequestToScale(instances), pull, options);
+  ExitWith(session, RunDeployment(session, RequestToScale(instances), options));
 }
 
 // `mesos rollback $EMPTY` in a script must not change this directory's project.
@@ -408,16 +533,14 @@ void Scale(Session& session) {
   ChangeFlags flags(session);
   bool pull = false;
   session.AddFlag(&pull, "pull");
-  const auto words =
-      session.Parse({ChangeFlags::Usage(kScaleUsage).c_str(), 2, 2});
-  int64_t instances = 0;
-  // "+1" would be taken for one more instance.
-  if (words[1].find_first_not_of("0123456789") != std::string::npos ||
-      !absl::SimpleAtoi(words[1], &instances)) {
-    session.FailUsage(absl::StrCat(
-        "'", Printable(words[1]), "' is not a number of instances, such as 3"));
-  }
-  const Workload app = FindApp(session, words[0]);
+  const auto [names, numbers] = ParseScaling(
+      session,
+      session.Parse({ChangeFlags::Usage(kScaleUsage).c_str(), 1, SIZE_MAX}));
+  const std::vector<Workload> services = FindServiceSet(session, names);
+  if (services.size() > 1)
+    ScaleSeveral(session, services, numbers, pull, flags.options());
+  const Workload& app = services.front();
+  const int64_t instances = numbers.front();
   if (pull && app.is_pod()) session.FailUsage("--pull is only for a service");
   if (pull && instances == 0)
     session.FailUsage("0 instances need no image; leave out --pull");
@@ -439,8 +562,10 @@ void Restart(Session& session) {
 For operators of Mesos: a pod is restarted by setting its label
 QUORATE_RESTARTED_AT.
 )";
-  const std::string name = NameOrLocalProject(
-      session, session.Parse({usage.c_str(), RequiredNames(session), 1}));
+  const auto words =
+      session.Parse({usage.c_str(), RequiredNames(session), SIZE_MAX});
+  if (words.size() > 1) RestartSeveral(session, words, pull, flags.options());
+  const std::string name = NameOrLocalProject(session, words);
   const auto project = FindProject(session, name);
   if (!absl::IsNotFound(project.status()) &&
       ExpandServiceName(session, name) == name)
@@ -449,6 +574,7 @@ QUORATE_RESTARTED_AT.
     return RestartReplica(session, *replica, flags.options());
   const Workload app = FindApp(session, name);
   if (!app.is_pod()) {
+    NoteUndeployedEdits(session, {app.id});
     // Only a service follows its tag, and its user may read its whole project.
     const json::Value stored =
         session.Check(session.Marathon({.target = app.Path()}));
@@ -469,18 +595,29 @@ QUORATE_RESTARTED_AT.
 
 void Stop(Session& session) {
   ChangeFlags flags(session);
-  const std::string name = NameOrLocalProject(
-      session, session.Parse({ChangeFlags::Usage(kStopUsage).c_str(),
-                              RequiredNames(session), 1}));
+  bool lasts = false;
+  session.AddFlag(&lasts, "keep_stopped");
+  const auto words = session.Parse({ChangeFlags::Usage(kStopUsage).c_str(),
+                                    RequiredNames(session), SIZE_MAX});
+  if (words.size() > 1)
+    StopServices(session, FindServiceSet(session, words), lasts,
+                 flags.options());
+  const std::string name = NameOrLocalProject(session, words);
   const absl::StatusOr<Workload> found = FindWorkload(session, name);
   if (!found.ok()) FailIfReplica(session, name);
   if (!found.ok()) {
     const answers::Project project =
         FindProjectInstead(session, name, found.status());
     NoteThatCommitsWait(session, project.id());
-    SwitchProject(session, project, "stop", flags.options());
+    if (lasts) NoteThatStopLasts(session, {project.id()});
+    StopWholeProject(session, project, lasts, flags.options());
   }
   const Workload& workload = *found;
+  if (lasts && workload.is_job())
+    session.Fail(Printable(workload.id +
+                           " is a job of Chronos; --keep-stopped takes "
+                           "its service, as PROJECT/SERVICE"));
+  if (lasts) StopServices(session, {workload}, lasts, flags.options());
   if (workload.is_job()) StopRuns(session, workload, flags.options());
   SetInstances(session, workload, 0, flags.options(),
                PausedJobsOf(session, workload));
@@ -604,6 +741,9 @@ void RunJob(Session& session) {
     return session.Show(FetchOwnRun(session, job, request).source,
                         {absl::StrCat("job ", job.id, ": queued")});
   }
+  session.SetOngoingWork(
+      "the run goes on without this command; with the job's name, 'mesos jobs' "
+      "shows it, and 'mesos stop' ends it");
   const client::Run run = AwaitRun(session, job, request);
   session.Show(run.source, {});
   if (run.outcome == "succeeded") return;

@@ -27,6 +27,7 @@
 #include "core/cli/deploy/definitions.h"
 #include "core/cli/deploy/lines.h"
 #include "core/definitions/compose/encoding.h"
+#include "core/definitions/compose/names.h"
 #include "core/protocol/answers/apps.pb.h"
 #include "core/protocol/answers/lists.h"
 #include "core/protocol/answers/meanings.h"
@@ -39,13 +40,16 @@
 namespace quorate::cli::commands {
 namespace {
 
-constexpr char kDeployUsage[] = R"(usage: mesos deploy [flags] [[-f] FILE...]
+constexpr char kDeployUsage[] =
+    R"(usage: mesos deploy [flags] [[-f] FILE...] [SERVICE...]
 example: mesos deploy .
+         mesos deploy web -m 'fix the cart'
          mesos deploy -f compose.yaml -f production.yaml --dry-run
 
 Creates or updates the services of a Compose project, by default that of this
 directory. Several Compose files are merged in their order. A directory with a
-compose.yaml stands for that and its compose.override.yaml.
+compose.yaml stands for that and its compose.override.yaml. A SERVICE is as for
+--service; write ./NAME for a directory that has the name of a service.
 
 The command succeeds once the new instances have stayed up. If one fails, it
 returns to the old version and exits with 3. A service that stops first, such as
@@ -54,6 +58,8 @@ one that writes to a volume, is down until one of the two versions runs.
 A new site that redirects to HTTPS needs its certificate. If that takes longer
 than a minute or --wait, the command exits with 3, and the deployment stays.
 
+  -m, --message=TEXT
+                    a note that 'mesos history' shows with the new version
   --strict          refuses a file with a key or value that would be ignored
   --keep-instances  existing services keep their numbers of instances
 )";
@@ -148,6 +154,24 @@ std::vector<Definition> LoadDefinitions(Session& session,
   return all;
 }
 
+// A service often has a directory of its name, with its sources. That is a path
+// only if it is a project itself.
+bool NamesLocalService(Session& session, const std::string& word) {
+  const UserFiles& files = session.shell().files();
+  const auto project = LocalProject(session.shell());
+  if (!project || !project->root["services"].members.contains(word))
+    return false;
+  const std::string path = compose::AbsolutePath(project->directory, word);
+  return files.KindOf(path) != UserFiles::Kind::kFile &&
+         compose::DefaultFiles(path, files).empty();
+}
+
+bool LooksLikePath(const std::string& word) {
+  return word.empty() || word.starts_with('.') || word == "-" ||
+         word.find('/') != word.npos || word.ends_with(".yaml") ||
+         word.ends_with(".yml") || word.ends_with(".json");
+}
+
 std::vector<std::string> ParseDeployPaths(Session& session,
                                           ComposeDeploy& compose) {
   std::vector<std::string> paths;
@@ -157,20 +181,32 @@ std::vector<std::string> ParseDeployPaths(Session& session,
   const std::vector<std::string> words = session.Parse(
       {(ChangeFlags::Usage(kDeployUsage) + ComposeDeploy::kUsage).c_str(), 0,
        SIZE_MAX});
-  if (paths.empty() && words.empty()) {
-    if (RequiredNames(session) > 0)
-      session.FailUsage(
-          "an argument is missing: this directory has no compose.yaml, so name "
-          "a FILE");
-    compose.GuessesFiles();
-    return {"."};
+  const bool has_flags = !paths.empty();
+  if (has_flags && (std::ranges::any_of(words, LooksLikePath) ||
+                    std::ranges::count(paths, "") > 0))
+    session.FailUsage("write -f before each file or before none");
+  for (const std::string& word : words) {
+    if (has_flags || NamesLocalService(session, word)) {
+      compose.Select(word);
+    } else {
+      paths.push_back(word);
+    }
   }
-  if (paths.empty()) return words;
-  if (!words.empty() || std::ranges::count(paths, "") > 0)
+  if (!paths.empty()) return paths;
+  if (RequiredNames(session) > 0)
     session.FailUsage(
-        "write -f before each file or before none; --service=NAME deploys one "
-        "service");
-  return paths;
+        "an argument is missing: this directory has no compose.yaml, so name "
+        "a FILE");
+  compose.GuessesFiles();
+  return {"."};
+}
+
+void CheckMessage(Session& session, const std::string& message) {
+  constexpr size_t kMaxBytes = 200;  // What Marathon keeps.
+  if (message.size() > kMaxBytes || message.find('\n') != message.npos ||
+      !DecodeUtf8(message).ok())
+    session.FailUsage(
+        "--message takes one line of at most 200 bytes, in UTF-8");
 }
 
 // Chronos checks a new job, and then answers that it has none to compare.
@@ -403,6 +439,10 @@ void StoreUnchangedProject(Session& session, const DefinitionFile& project) {
   bool succeeded = true;
   bool has_changed = false;
   for (size_t i = 0; i < parts && succeeded; ++i) {
+    session.SetRemainingWork(i + 1 < parts && !options.dry_run
+                                 ? "the remaining definitions were not "
+                                   "deployed; repeat this command for them"
+                                 : "");
     DeployResult result =
         i < plan.deployments.size()
             ? RunDeployment(session, plan.deployments[i], options)
@@ -438,6 +478,9 @@ void Deploy(Session& session, const ImportDirectory& import) {
   bool strict = false;
   bool keep_instances = false;
   bool replace_root = false;
+  std::string message;
+  session.AddFlag(&message, "message");
+  session.AddLetter('m', "message");
   session.AddListFlag(&variables, "var");
   session.AddFlag(&strict, "strict");
   session.AddFlag(&keep_instances, "keep_instances");
@@ -446,7 +489,8 @@ void Deploy(Session& session, const ImportDirectory& import) {
   DeployOptions options = flags.options();
   options.replace_root = replace_root;
   options.strict = strict;
-  options.hides_image_label = compose.is_of_follower();
+  CheckMessage(session, message);
+  options.message = message;
   options.keep_instances = keep_instances;
   const bool is_compose = compose.Takes(paths);
   if (is_compose && !variables.empty())

@@ -17,7 +17,9 @@
 #include "core/definitions/json/object.h"
 #include "core/definitions/json/text.h"
 #include "core/protocol/answers/apps.pb.h"
+#include "core/protocol/answers/lists.h"
 #include "core/protocol/answers/meanings.h"
+#include "core/protocol/problems/remedies.h"
 #include "core/protocol/wire/names.h"
 
 namespace quorate::cli::commands {
@@ -120,11 +122,30 @@ void AwaitJobsOf(Session& session, const DeployOptions& options,
     AwaitEndOfStoppedJobs(session, stopped, options, began, result);
 }
 
+void NoteOngoing(Session& session, const DefinitionFile& change,
+                 const std::optional<std::string>& id, bool undoes_failure) {
+  using problems::Remedy;
+  if (!id) return session.SetOngoingWork("");
+  if (id->empty())
+    return session.SetOngoingWork(
+        "the cluster may have accepted the change; 'mesos apps' shows whether "
+        "it is being deployed");
+  const bool is_rollback =
+      undoes_failure || change.target.starts_with("/v2/quorate/rollback/");
+  session.SetOngoingWork(absl::StrCat(
+      is_rollback ? "the rollback" : "the deployment",
+      " goes on without this command\n  ",
+      problems::Advice(Remedy::kFollowOperation, *id), " follows it",
+      problems::AdviceUnless({.too_late = is_rollback}, "\n  $ undoes it",
+                             Remedy::kCancelOperation, *id)));
+}
+
 }  // namespace
 
 ChangeFlags::ChangeFlags(Session& session) : session_(session) {
   session.AddFlag(&options_.dry_run, "dry_run");
   session.AddFlag(&options_.force, "force");
+  session.AddFlag(&options_.queue, "queue");
   session.AddFlag(&options_.verify, "verify");
   session.AddFlag(&options_.detach, "detach");
   session.AddFlag(&options_.wait, "wait");
@@ -134,6 +155,10 @@ const DeployOptions& ChangeFlags::options() const {
   if (options_.wait && *options_.wait <= io::Duration::zero()) {
     session_.FailUsage("--wait must be more than 0; --detach does not wait");
   }
+  if (options_.force && options_.queue == true)
+    session_.FailUsage(
+        "--queue waits for another deployment, and --force does not; choose "
+        "one");
   return options_;
 }
 
@@ -141,6 +166,7 @@ std::string ChangeFlags::Usage(const char* usage) {
   return absl::StrCat(
       usage,
       R"(  --dry-run         shows what would change, and changes nothing
+  --queue           first waits for a deployment of the same services to end
   --force           does not wait for a deployment of the same services
   --no-verify       counts a new instance as soon as it runs and is healthy, and
                     does not roll back when it fails
@@ -167,7 +193,9 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
   std::optional<DeployResult> result;
   StepDisplay progress(session);
   asking.on_progress = std::bind_front(&StepDisplay::Update, &progress);
-  asking.hides_image_label |= session.HasLiveProgress();
+  if (!options.on_ongoing)
+    asking.on_ongoing =
+        std::bind_front(NoteOngoing, std::ref(session), std::cref(change));
   Deployer deployer(
       session.clock(), client, change, asking,
       [&](const std::string& line) { progress.Print(line); },
@@ -179,6 +207,10 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
     ShowFailedTask(session, crashes.front().task_id(),
                    crashes.front().agent_id());
   }
+  if (!options.on_ongoing && !result->deployment_id.empty())
+    session.SetOngoingWork(
+        "the cluster has the change, and goes on without this command; 'mesos "
+        "apps' shows its state");
   AwaitJobsOf(session, options, began, paused_jobs, *result);
   if (result->kind != DeployResult::Kind::kSucceeded)
     session.Because(result->codes);
@@ -198,6 +230,7 @@ bool AwaitsItsPromotion(Session& session, const std::string& deployment_id) {
 DeployResult PreviewSilently(Session& session, const DefinitionFile& file,
                              DeployOptions options) {
   options.dry_run = true;
+  options.on_queued = [&](const std::string& line) { session.Progress(line); };
   Session::Client& client = session.marathon();
   std::optional<Deployer> preview;
   return session.Await<DeployResult>([&](auto done) {
@@ -231,6 +264,29 @@ void ExitWith(Session& session, const DeployResult& result) {
   session.Exit(result.kind == DeployResult::Kind::kSucceeded
                    ? Session::kOk
                    : Session::kFailed);
+}
+
+void UndoDeployment(Session& session, const std::string& id,
+                    DeployOptions options) {
+  const auto running =
+      session.Check(session.AskMarathon<answers::DeploymentProgress>(
+          {.target = "/v2/quorate/deployments" + client::IdPath(id)}));
+  if (running.affected().empty())
+    session.Because({client::kSupersededCode})
+        .Fail(Printable(absl::StrCat(
+            "deployment ", id,
+            HasEnded(running) ? " has ended already" : " names no service",
+            "; 'mesos history' lists the versions that 'mesos rollback' can "
+            "restore")));
+  options.verify = true;
+  ExitWith(
+      session,
+      RunDeployment(session,
+                    {absl::StrCat("/v2/quorate/rollback",
+                                  client::IdPath(running.affected(0)),
+                                  "?deployment=", http::PercentEncode(id), "&"),
+                     "", answers::ToVector(running.affected()), "POST"},
+                    options));
 }
 
 void FollowDeployment(Session& session, const std::string& id,

@@ -25,7 +25,8 @@ class ChangeFlags {
 
  private:
   Session& session_;
-  DeployOptions options_ = {.verify = true, .preview_heeds_locks = true};
+  DeployOptions options_ = {
+      .verify = true, .preview_heeds_locks = true, .queue = false};
 };
 
 // The beginning of the query for a route that verifies by default.
@@ -54,6 +55,10 @@ json::Value ReportResult(Session& session, const DeployResult& result);
 
 // Reports `result`, and exits with 0 or kFailed.
 [[noreturn]] void ExitWith(Session& session, const DeployResult& result);
+
+// Rolls a running deployment back, and exits like ExitWith.
+[[noreturn]] void UndoDeployment(Session& session, const std::string& id,
+                                 DeployOptions options);
 
 // Follows a deployment that has started to its end, and exits like ExitWith.
 [[noreturn]] void FollowDeployment(Session& session, const std::string& id,

@@ -108,6 +108,20 @@ bool CheckOnlyServices(Session& session, const std::string& id) {
   return true;
 }
 
+// The deployment that is still stopping the instances of a deleted project, as
+// after an interrupted command. Empty if there is none.
+std::string RunningDeletionOf(Session& session, const std::string& id) {
+  const auto all = session.AskMarathon<answers::AppList>(
+      {.target = "/v2/quorate/apps" + client::IdPath(id)});
+  if (absl::IsNotFound(all.status())) return "";
+  session.Check(all);
+  for (const answers::AppSummary& app : all->apps()) {
+    if (app.kind().empty() && !app.deployment_id().empty())
+      return app.deployment_id();
+  }
+  return "";
+}
+
 }  // namespace
 
 void TakeProjectDown(Session& session) {
@@ -134,15 +148,28 @@ void TakeProjectDown(Session& session) {
         "--volumes works only in the project's directory, and without "
         "--detach; or use 'mesos volume delete'");
   DeployResult result = {.message = id + " is not deployed"};
+  const bool deletes_volumes = with_volumes && !options.dry_run;
+  const std::string remainder = absl::StrCat(
+      "the volumes of ", id,
+      " are not all deleted yet; repeat this command to delete them");
+  if (deletes_volumes) session.SetRemainingWork(remainder);
   if (CheckOnlyServices(session, id)) {
     result = RunDeployment(
         session, {"/v2/groups" + id + "?", "", {id}, "DELETE"}, options);
   } else if (!words.empty() && !with_volumes) {
     session.Because({client::kNotFoundCode})
         .Fail(result.message + "; 'mesos projects' lists the projects");
+  } else if (deletes_volumes) {
+    DeployOptions following = options;
+    following.follow = RunningDeletionOf(session, id);
+    if (!following.follow.empty())
+      result = RunDeployment(session, {}, following);
   }
   if (with_volumes && result.kind == DeployResult::Kind::kSucceeded)
     DeleteProjectVolumes(session, *local, id, options.dry_run);
+  session.SetRemainingWork("");
+  if (deletes_volumes && result.kind != DeployResult::Kind::kSucceeded)
+    session.Note(remainder);
   ExitWith(session, result);
 }
 

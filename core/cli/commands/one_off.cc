@@ -169,7 +169,10 @@ std::string OneOff::Start(const std::string& name,
                                   json::ToText(json::Value(body)),
                                   {id_},
                                   "PUT"};
-  const DeployOptions options = {.verify = true, .uploads = uploads_};
+  // Nothing outlasts an interrupt, because the copy's lease then expires.
+  const DeployOptions options = {.verify = true,
+                                 .uploads = uploads_,
+                                 .on_ongoing = [](const auto&, bool) {}};
   compose_.Prepare(request, options);
   const DeployResult result = RunDeployment(session_, request, options);
   if (result.kind != DeployResult::Kind::kSucceeded) {

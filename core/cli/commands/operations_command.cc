@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/json/copy.h"
 #include "core/base/text/table.h"
+#include "core/cli/commands/deployments.h"
 #include "core/cli/commands/host_names.h"
 #include "core/protocol/answers/lists.h"
 #include "core/protocol/answers/meanings.h"
@@ -31,7 +32,8 @@ volumes. The servers run them, so they go on if a command is interrupted.
 usage: mesos operations follow [flags] ID
 example: mesos operations follow "$ID" --wait=10m
 
-Shows the progress of an operation. Exits with 0 if that succeeds.
+Shows the progress of an operation or a deployment. Exits with 0 if that
+succeeds.
 
   --wait=TIME       exits with 3 if it takes longer; it goes on
 
@@ -39,7 +41,7 @@ usage: mesos operations cancel [flags] ID
 example: mesos operations cancel "$ID"
 
 Ends an operation. A drain or a removal puts its host back in service. What has
-already moved or been replaced stays so.
+already moved or been replaced stays so. A deployment is rolled back.
 
   --wait=TIME       exits with 3 if it takes longer to end
 )";
@@ -52,6 +54,21 @@ constexpr int kListedEnded = 20;
 
 bool RunsOnMaster(const std::string& id) {
   return id.starts_with("drain-") || id.starts_with("leave-");
+}
+
+// A deployment has a UUID, and an operation its kind and a number.
+bool IsDeploymentId(const std::string& id) {
+  return id.size() == 36 && std::ranges::count(id, '-') == 4 &&
+         id.find_first_not_of("0123456789abcdef-") == id.npos;
+}
+
+std::string WaysToGoOn(const answers::Operation& operation) {
+  const std::string id = Printable(operation.id());
+  return absl::StrCat(
+      "\nUse ", problems::Advice(problems::Remedy::kFollowOperation, id),
+      problems::AdviceUnless({.too_late = !operation.cancellable()}, ", or $",
+                             problems::Remedy::kCancelOperation, id),
+      ".");
 }
 
 answers::Operation ReadOperation(Session& session, const std::string& id,
@@ -95,12 +112,7 @@ answers::Operation ReadOperation(Session& session, const std::string& id,
       operation.id(), " goes on, and is still ", operation.step()));
   for (const std::string& line : operation.waiting())
     absl::StrAppend(&text, "\n  ", Printable(line));
-  const std::string id = Printable(operation.id());
-  absl::StrAppend(
-      &text, "\nUse ", problems::Advice(problems::Remedy::kFollowOperation, id),
-      problems::AdviceUnless({.too_late = !operation.cancellable()}, ", or $",
-                             problems::Remedy::kCancelOperation, id),
-      ".");
+  text += WaysToGoOn(operation);
   session.Because({client::kUnfinishedCode}).Fail(text, Session::kFailed);
 }
 
@@ -170,6 +182,10 @@ answers::Operation FollowOperation(Session& session, const std::string& id,
   std::optional<io::Instant> deadline;
   for (std::vector<std::string> shown;; session.Sleep(kOperationPoll)) {
     answers::Operation operation = ReadOperation(session, id, how.agent_id);
+    session.SetOngoingWork(
+        HasEnded(operation) ? ""
+                            : Printable(id) + " goes on without this command" +
+                                  WaysToGoOn(operation));
     const bool kills = operation.step() == answers::kStoppingStep;
     const bool returns = HasEnded(operation) || (how.until_kills && kills);
     std::vector<std::string> lines = answers::ToVector(operation.notes());
@@ -275,6 +291,11 @@ void ManageOperations(Session& session) {
   if (words[0] != "follow" && words[0] != "cancel")
     session.FailUsage("the verb must be follow or cancel");
   if (words.size() == 1) session.FailUsage("ID is missing");
+  if (IsDeploymentId(words[1])) {
+    if (words[0] == "follow")
+      FollowDeployment(session, words[1], {.wait = wait});
+    UndoDeployment(session, words[1], {.wait = wait});
+  }
   answers::Operation operation;
   if (words[0] == "follow") {
     operation = FollowOperation(session, words[1],

@@ -12,6 +12,7 @@
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/follow_command.h"
 #include "core/cli/commands/names.h"
+#include "core/cli/commands/service_sets.h"
 #include "core/cli/workloads/names.h"
 #include "core/definitions/compose/names.h"
 #include "core/definitions/spec/id.h"
@@ -32,12 +33,14 @@ Lists the Compose projects. 'mesos ps', 'history', 'events', 'stop', 'start' and
 'rollback' take the name of one.
 )";
 
-constexpr char kStartUsage[] = R"(usage: mesos start [flags] [PROJECT]
+constexpr char kStartUsage[] =
+    R"(usage: mesos start [flags] [PROJECT|SERVICE...]
 example: mesos start shop
+         mesos start shop/worker
 
-Starts the services that 'mesos stop PROJECT' has stopped, in the order of their
-dependencies and with their former numbers of instances. The default is the
-project of this directory.
+Starts the services that 'mesos stop PROJECT' has stopped, or the named ones and
+what they depend on. They start in the order of their dependencies, and with
+their former numbers of instances. The default is the project of this directory.
 
   --pull            then upgrades a service with 'pull_policy: always' whose tag
                     has moved, which drops its files outside volumes
@@ -175,12 +178,27 @@ void StartProject(Session& session) {
   ChangeFlags flags(session);
   bool pull = false;
   session.AddFlag(&pull, "pull");
-  const std::string word = NameOrLocalProject(
-      session, session.Parse({ChangeFlags::Usage(kStartUsage).c_str(),
-                              RequiredNames(session), 1}));
-  const answers::Project project = session.Check(FindProject(session, word));
-  NoteThatCommitsResume(session, project.id());
-  StartServices(session, RequestToSwitch(project, "start", flags.options()),
+  const auto words = session.Parse({ChangeFlags::Usage(kStartUsage).c_str(),
+                                    RequiredNames(session), SIZE_MAX});
+  if (words.size() <= 1) {
+    const std::string word = NameOrLocalProject(session, words);
+    const auto project = FindProject(session, word);
+    if (words.empty() || !absl::IsNotFound(project.status()))
+      session.Check(project);
+    // A service of this directory may have the name of a project.
+    if (project.ok() && (!project->stopped().empty() ||
+                         ExpandServiceName(session, word) == word)) {
+      NoteThatCommitsResume(session, project->id());
+      StartServices(session,
+                    RequestToSwitch(*project, "start", flags.options()), pull,
+                    flags.options());
+    }
+  }
+  const std::vector<std::string> ids =
+      IdsOfServices(FindServiceSet(session, words));
+  RequireComposeServices(session, ids, "'mesos scale' starts it");
+  StartServices(session,
+                RequestForServices(ids, "start-services", flags.options()),
                 pull, flags.options());
 }
 
@@ -199,9 +217,9 @@ absl::StatusOr<answers::Project> FindProject(Session& session,
         client::HttpStatusOf(list.status()) != 403)
       return list.status();
   }
-  return absl::NotFoundError(absl::StrCat(
-      "no project is named '", Printable(word),
-      "'; 'mesos projects' lists them, and 'mesos scale' starts an app"));
+  return absl::NotFoundError(absl::StrCat("no project is named '",
+                                          Printable(word),
+                                          "'; 'mesos projects' lists them"));
 }
 
 answers::Project FindProjectInstead(Session& session, const std::string& word,
@@ -216,38 +234,16 @@ answers::Project FindProjectInstead(Session& session, const std::string& word,
   session.FailWith(error);
 }
 
-void ShowProjectHistory(Session& session, const answers::Project& project) {
-  Table table({{"VERSION", Table::Align::kRight},
-               {"TIME"},
-               {"USER"},
-               {"COMMIT"},
-               {"STATE"},
-               {"CHANGE"}});
-  for (const answers::ProjectVersion& each : project.versions()) {
-    const bool is_current = each.version() == project.version();
-    table.Add(
-        {absl::StrCat(each.version()), Printable(each.time()),
-         Printable(each.user()), Printable(each.commit().substr(0, 12)),
-         absl::StrCat(is_current ? "current" : "",
-                      is_current && each.interrupted() ? ", " : "",
-                      each.interrupted() ? "interrupted" : ""),
-         each.previous() == 0
-             ? ""
-             : Printable(absl::StrCat("from ", each.previous(), ": ",
-                                      absl::StrJoin(each.changed(), ", ")))});
-  }
-  session.Show(client::SourceOf(project), table.Lines());
-}
-
-void SwitchProject(Session& session, const answers::Project& project,
-                   const char* verb, const DeployOptions& options) {
+void StopWholeProject(Session& session, const answers::Project& project,
+                      bool lasts, const DeployOptions& options) {
   std::vector<std::string> paused_jobs;
   for (const answers::ProjectJob& job : project.jobs()) {
-    if (job.stopped() && verb == absl::string_view("stop"))
-      paused_jobs.push_back(job.name());
+    if (job.stopped()) paused_jobs.push_back(job.name());
   }
   ExitWith(session,
-           RunDeployment(session, RequestToSwitch(project, verb, options),
+           RunDeployment(session,
+                         RequestToSwitch(
+                             project, lasts ? "keep-stopped" : "stop", options),
                          options, paused_jobs));
 }
 

@@ -26,17 +26,15 @@ absl::StatusOr<answers::Project> FindProject(Session& session,
 answers::Project FindProjectInstead(Session& session, const std::string& word,
                                     const absl::Status& error);
 
-void ShowProjectHistory(Session& session, const answers::Project& project);
-
 // Follows the deployment of these services of one project. Waits until Chronos
 // has the project's jobs, and lists them. Returns what is in the way, or "".
 std::string AwaitProjectJobs(Session& session,
                              const std::vector<std::string>& services);
 
-// `verb` is "stop", "start" or "restart".
-[[noreturn]] void SwitchProject(Session& session,
-                                const answers::Project& project,
-                                const char* verb, const DeployOptions& options);
+// With `lasts`, deployments leave its services stopped.
+[[noreturn]] void StopWholeProject(Session& session,
+                                   const answers::Project& project, bool lasts,
+                                   const DeployOptions& options);
 
 }  // namespace quorate::cli::commands
 

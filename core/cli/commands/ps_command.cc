@@ -204,7 +204,7 @@ void ShowContainers(Session& session) {
     AddContainerRows(session, app, *summary, replica, table);
     shown.push_back(app);
   }
-  if (shown.empty() && !words.empty())
+  if (shown.empty() && !words.empty() && words[0] != "/")
     session.Because({client::kNotFoundCode})
         .Fail(Printable(absl::StrCat("no project or service is named '",
                                      words[0], "'; 'mesos ps /' lists all")));

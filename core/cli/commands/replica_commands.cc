@@ -58,6 +58,9 @@ void AwaitHealthyReplica(Session& session, const std::string& id,
                          const std::string& former = "",
                          std::optional<io::Duration> limit = {}) {
   const io::Instant start = session.clock().Now();
+  session.SetOngoingWork(Printable(absl::StrCat(
+      name,
+      " comes back without this command; 'mesos replicas' shows its state")));
   std::string shown;
   for (io::Instant answered = session.clock().Now();;) {
     session.Sleep(std::chrono::seconds(1));

@@ -580,6 +580,26 @@ void Session::Show(const json::Value& answer,
     Write(io::kStdout, Fitted(io::kStdout, line));
 }
 
+void Session::SetOngoingWork(std::string text) {
+  ongoing_work_ = std::move(text);
+  UpdateLastWords();
+}
+
+void Session::SetRemainingWork(std::string text) {
+  remaining_work_ = std::move(text);
+  UpdateLastWords();
+}
+
+void Session::UpdateLastWords() {
+  std::string text;
+  for (const std::string* part : {&ongoing_work_, &remaining_work_}) {
+    if (!part->empty()) absl::StrAppend(&text, "mesos: ", *part, "\n");
+  }
+  // A terminal has echoed "^C" at the start of the line.
+  if (!text.empty() && terminal().IsTerminal(io::kStderr)) text.insert(0, "\n");
+  terminal().SetLastWords(text);
+}
+
 void Session::Exit(int code) {
   cleanup_();
   shell_.Exit(code);

@@ -233,6 +233,12 @@ class Session {
     cleanup_ = std::move(cleanup);
   }
 
+  // What a user who interrupts the command is told: the work that goes on
+  // without it, and what it would still have done itself. Each call replaces
+  // the earlier text, and may be empty.
+  void SetOngoingWork(std::string text);
+  void SetRemainingWork(std::string text);
+
   [[noreturn]] void Exit(int code);
   // Adds to the causes of the coming failure; see client/causes.h.
   Session& Because(const client::Causes& causes);
@@ -261,6 +267,7 @@ class Session {
   }
   std::string Fitted(int fd, absl::string_view text);
   void EraseLiveProgress();
+  void UpdateLastWords();
   void LoadFlags(std::vector<std::string> flags, const std::string& help);
   void Connect();
   io::Environment* NewEnvironment(bool force_tls);
@@ -297,6 +304,8 @@ class Session {
   int error_code_ = kError;
   std::set<std::string> causes_;
   std::function<void()> cleanup_ = [] {};
+  std::string ongoing_work_;
+  std::string remaining_work_;
 
   io::Environment* environment_ = nullptr;
   io::Environment* https_environment_ = nullptr;

@@ -191,6 +191,9 @@ client::Answer<SettingsOverview> AwaitOverview(Session& session) {
 // Returns once the change has succeeded.
 client::Answer<SettingsOverview> FollowSettingsChange(Session& session,
                                                       absl::string_view id) {
+  session.SetOngoingWork(
+      "the change goes on without this command; 'mesos settings' shows its "
+      "outcome");
   for (std::string shown;; session.Sleep(kSettingsPoll)) {
     auto overview = AwaitOverview(session);
     const auto change = std::ranges::find_if(

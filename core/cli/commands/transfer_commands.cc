@@ -214,6 +214,11 @@ answers::TransferList FollowTransfer(Session& session,
                                      std::optional<io::Instant> deadline) {
   io::Clock& clock = session.environment().clock();
   io::Instant heard = clock.Now(), printed = heard;
+  session.SetOngoingWork(absl::StrCat(
+      "the transfer goes on without this command; ",
+      problems::Advice(problems::Remedy::kListTransfers,
+                       Printable(SubjectOf(transfer))),
+      " shows it, and 'mesos operations' lists the ID that cancels it"));
   for (std::string line;; session.Sleep(kTransferPoll)) {
     if (deadline && clock.Now() > *deadline)
       session.Because({client::kUnfinishedCode})
@@ -234,7 +239,10 @@ answers::TransferList FollowTransfer(Session& session,
     const bool is_due = found->step() != transfer.step() || line.empty() ||
                         heard - printed >= kTransferLineInterval;
     transfer = *found;
-    if (HasEnded(transfer)) return list;
+    if (HasEnded(transfer)) {
+      session.SetOngoingWork("");
+      return list;
+    }
     if (!is_due || line == TransferProgress(transfer)) continue;
     line = TransferProgress(transfer);
     printed = heard;

@@ -19,9 +19,9 @@
 #include "core/cli/job_views.h"
 #include "core/cli/why_view.h"
 #include "core/cli/workloads/event_views.h"
-#include "core/cli/workloads/history.h"
 #include "core/cli/workloads/task_selection.h"
 #include "core/cli/workloads/workload_views.h"
+#include "core/framework/history/event.h"
 #include "core/protocol/answers/apps.pb.h"
 #include "core/protocol/answers/lists.h"
 #include "core/protocol/answers/projects.pb.h"
@@ -56,13 +56,6 @@ example: mesos show shop/web
 Shows the state, the definition and the instances of a service or a job. With
 --json, prints the whole definition, which 'mesos deploy' accepts. For a
 project, by default that of this directory, shows the state of each service.
-)";
-
-constexpr char kHistoryUsage[] = R"(usage: mesos history [flags] [NAME]
-example: mesos history shop
-
-Lists the versions of a service or a Compose project with what each changed, or
-the recent runs of a job. The default is the project of this directory.
 )";
 
 constexpr char kWhyUsage[] = R"(usage: mesos why [flags] [NAME]
@@ -112,9 +105,34 @@ std::vector<std::string> JobStateLines(Session& session, const Workload& job,
           has_run ? history.runs.front().attempts.back().agent_id : ""));
 }
 
+// A service that outlives an OOM kill has no failure to show for it.
+void AppendOomKills(Session& session, const Workload& app,
+                    std::vector<std::string>& lines) {
+  const std::string since = absl::FormatTime(
+      "%Y-%m-%dT%H:%M:%SZ",
+      absl::FromUnixNanos(
+          session.clock().WallNow().time_since_epoch().count()) -
+          absl::Hours(24),
+      absl::UTCTimeZone());
+  auto list = session.AskMarathon<client::PastEventList>(
+      {.target = absl::StrCat("/quorate/history?name=",
+                              http::PercentEncode(app.id), "&since=", since)});
+  if (!list.ok())
+    return session.Note(
+        absl::StrCat("OOM kills are not shown: ", list.status().message()));
+  std::erase_if(list->events, [](const client::PastEvent& event) {
+    return event.kind != history::kind::kOutOfMemory || !event.task_id.empty();
+  });
+  if (!list->events.empty())
+    AppendBlock(EventLines({list->events.back()}, session.shell().TimeZone()),
+                lines);
+}
+
 void ExplainWorkload(Session& session, const Workload& workload) {
   if (!workload.is_job()) {
-    return session.Show(workload.summary, AppStateLines(session, workload));
+    std::vector<std::string> lines = AppStateLines(session, workload);
+    AppendOomKills(session, workload, lines);
+    return session.Show(workload.summary, lines);
   }
   const auto runs = session.Check(FetchRuns(session, workload));
   json::Value::Object answer = workload.summary.members();
@@ -160,6 +178,8 @@ void ShowWholeProject(Session& session, const answers::Project& project,
       absl::StrCat(project.id(), ": ", project.status(), ", version ",
                    project.version(), ", ", project.available(), " of ",
                    project.instances(), " instances available"))};
+  for (const std::string& id : project.kept_stopped())
+    lines.push_back(Printable(id + " is kept stopped until it is started"));
   if (!explains) AppendBlock(AppsLines(apps), lines);
   for (const Workload& app : ListWorkloads(client::SourceOf(apps), {})) {
     if (explains) AppendBlock(AppStateLines(session, app), lines);
@@ -185,25 +205,6 @@ bool ExplainTask(Session& session, const std::string& word) {
 }
 
 }  // namespace
-
-json::Value::Array FetchVersions(Session& session, const Workload& app) {
-  const std::string path =
-      app.Path() + (app.is_pod() ? "::versions" : "/versions");
-  std::vector<std::string> times =
-      session.Check(session.AskMarathon<client::VersionList>({.target = path}))
-          .versions;
-  std::ranges::sort(times, std::greater());
-  json::Value::Array versions;
-  for (const std::string& time : times) {
-    versions.push_back(
-        session
-            .Check(session.AskMarathon<client::Definition>(
-                {.target = absl::StrCat(path, "/", http::PercentEncode(time),
-                                        "?embed=versionInfo")}))
-            .source);
-  }
-  return versions;
-}
 
 void ShowApps(Session& session) {
   const auto words = session.Parse({kAppsUsage, 0, 1});
@@ -262,23 +263,6 @@ void ShowWorkload(Session& session) {
     if (!volumes.empty()) AppendBlock(volumes, lines);
   }
   session.Show(definition, lines);
-}
-
-void ShowHistory(Session& session) {
-  const std::string word = ParseViewedName(session, kHistoryUsage);
-  const absl::StatusOr<Workload> found = FindWorkload(session, word);
-  if (!found.ok())
-    return ShowProjectHistory(
-        session, FindProjectInstead(session, word, found.status()));
-  const Workload& workload = *found;
-  if (workload.is_job()) {
-    const auto runs = session.Check(FetchRuns(session, workload));
-    return session.Show(runs.source, RunLines(WithHostNames(session, runs)));
-  }
-  const json::Value::Array versions = FetchVersions(session, workload);
-  session.Show(
-      json::Value(json::Value::Object{{"versions", json::Value(versions)}}),
-      HistoryLines(versions));
 }
 
 // A framework precedes an app of the same name, which is also called /NAME.

@@ -15,14 +15,13 @@
 #include "core/cli/deploy/lines.h"
 #include "core/definitions/spec/file_mounts.h"
 #include "core/definitions/spec/id.h"
-#include "core/definitions/spec/resolved_image.h"
 #include "core/protocol/answers/apps.pb.h"
 #include "core/protocol/answers/lists.h"
 #include "core/protocol/answers/meanings.h"
 #include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/causes.h"
+#include "core/protocol/client/refusal.h"
 #include "core/protocol/problems/remedies.h"
-#include "core/protocol/wire/built_images.h"
 
 namespace quorate::cli {
 namespace {
@@ -40,7 +39,11 @@ http::Request Put(const DefinitionFile& file, const DeployOptions& options,
                   absl::string_view parameter) {
   http::Request request = Get(absl::StrCat(
       file.target, options.keep_instances ? "keepInstances=true&" : "",
-      options.strict ? "strict=true&" : "", parameter));
+      options.strict ? "strict=true&" : "",
+      options.message.empty()
+          ? ""
+          : "message=" + http::PercentEncode(options.message) + "&",
+      parameter));
   request.method = file.method;
   request.body = file.body;
   // With this header, Marathon expects a project to name its translation.
@@ -154,33 +157,6 @@ bool ChangesDefinition(const client::Change& change) {
          !std::ranges::all_of(change.fields, IsOfInstances);
 }
 
-// No user has written the digest of a built image, or can pull it.
-void ShortenDigest(json::Value& value) {
-  constexpr size_t kShownBytes = sizeof("sha256:") - 1 + 12;
-  const std::string name(value.AsString());
-  if (const auto image = wire::BuiltImage::FromName(name))
-    value = json::Value(
-        name.substr(0, name.size() - image->digest.size() + kShownBytes));
-}
-
-// Scripts get the exact lines.
-std::vector<std::string> ShownChanges(client::DryRun dry_run,
-                                      const DeployOptions& options) {
-  if (!options.hides_image_label) return ChangeLines(dry_run);
-  std::vector<std::string> hidden;
-  for (client::Change& change : dry_run.changes) {
-    for (client::FieldChange& field : change.fields) {
-      ShortenDigest(field.before);
-      ShortenDigest(field.after);
-      if (field.path.ends_with(absl::StrCat("/", marathon::kImageLabel)))
-        hidden.push_back(FieldChangeLine(field));
-    }
-  }
-  std::vector<std::string> lines = ChangeLines(dry_run);
-  for (const std::string& line : hidden) std::erase(lines, line);
-  return lines;
-}
-
 struct FileRoom {
   struct Item {
     client::MissingFiles files;
@@ -254,6 +230,13 @@ Deployer::Deployer(io::Clock& clock, client::FrameworkClient& client,
       done_(std::move(done)) {
   if (options_.wait) {
     deadline_ = clock_.RunAfter(*options_.wait, [this] {
+      if (!refusal_.ok())
+        return Finish(
+            Kind::kError,
+            absl::StrCat("nothing was changed, because deployment ",
+                         Printable(client::LockOf(refusal_)),
+                         " has not ended within ", TextOf(*options_.wait)),
+            client::CausesOf(refusal_));
       Finish(Kind::kFailed,
              absl::StrCat(failure_, failure_.empty() ? "" : "; ",
                           "stopped waiting after ", TextOf(*options_.wait),
@@ -275,13 +258,18 @@ client::FrameworkClient::Done Deployer::Then(OnAnswer<T> on_answer,
     if (answer.ok()) {
       last_answer_ = clock_.Now();
       reported_.erase("outage");
+      refusal_ = absl::OkStatus();
       (this->*on_answer)(*answer);
     } else if (absl::IsUnavailable(answer.status()) && last_answer_ &&
                clock_.Now() - *last_answer_ < kMaxOutage) {
       Report("outage", "", absl::StrCat(error, "; retrying"));
+      cursor_.clear();  // The next leader has another clock.
       if (submitted_ && following_.empty())
         result_.codes = {client::kRepeatedCode};
       RunLater(retry);
+    } else if (!client::LockOf(answer.status()).empty()) {
+      refusal_ = answer.status();
+      InspectLock();
     } else if (absl::IsNotFound(answer.status()) && file_.method == "DELETE" &&
                submitted_ && following_.empty()) {
       Finish(Kind::kSucceeded, "deleted");  // The first answer was lost.
@@ -310,11 +298,12 @@ void Deployer::Preview() {
 void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
   if (dry_run.source["repeated"].AsBool())
     return Follow(dry_run.source["deploymentId"].AsString());
-  const std::vector<std::string> changes = ShownChanges(dry_run, options_);
+  const std::vector<std::string> changes = ChangeLines(dry_run);
   if (!submitted_) {
     result_.dry_run = dry_run.source;
     preview_ = dry_run;
     std::ranges::for_each(changes, print_);
+    std::ranges::for_each(StopLines(dry_run, file_.method == "PUT"), print_);
     Announce(dry_run);
   }
   if (!options_.replace_root && DeletesFromRoot(file_, dry_run)) {
@@ -358,6 +347,48 @@ void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
                                                                   : Submit();
 }
 
+void Deployer::InspectLock() {
+  last_answer_ = clock_.Now();
+  submitted_ = false;
+  if (options_.on_ongoing) options_.on_ongoing(std::nullopt, false);
+  client_.Read(
+      Get("/v2/quorate/deployments" + client::IdPath(client::LockOf(refusal_))),
+      std::bind_front(&Deployer::OnLockInspected, this));
+}
+
+// A user may not read the deployment of another team, and release 3.5 does not
+// describe one. The refusal itself then has to do.
+void Deployer::OnLockInspected(const absl::StatusOr<Value>& body) {
+  constexpr io::Duration kQueuePoll = std::chrono::seconds(1);
+  if (finished_) return;
+  const auto lock = client::Decode<answers::DeploymentProgress>(body);
+  const bool runs = lock.ok() && !HasEnded(*lock);
+  const std::string id = Printable(client::LockOf(refusal_));
+  const std::string text =
+      runs && lock->has_age_seconds()
+          ? LockText(*lock)
+          : absl::StrCat("deployment ", id,
+                         " is still running on the same apps");
+  if (options_.queue == true) {
+    if (IsNews("lock", id))
+      (options_.on_queued ? options_.on_queued
+                          : print_)(text + "; waiting for it");
+    next_step_ = clock_.RunAfter(
+        kQueuePoll, [this, runs] { runs ? InspectLock() : Preview(); });
+    return;
+  }
+  // The further lines name what else is wrong with the request.
+  const absl::string_view error = refusal_.message();
+  Finish(
+      Kind::kError,
+      absl::StrCat(
+          text, options_.queue ? "; wait for it with --queue" : "; wait for it",
+          ", or use --force to change these now, while it goes on with its "
+          "others",
+          WithIds(error.substr(std::min(error.find('\n'), error.size())))),
+      client::CausesOf(refusal_));
+}
+
 void Deployer::OnUploaded(const answers::Upload& /*answer*/) {
   to_upload_.pop_back();
   Submit();
@@ -373,6 +404,7 @@ void Deployer::Submit() {
         Then<answers::Upload>(&Deployer::OnUploaded, &Deployer::Preview));
   }
   submitted_ = true;
+  if (options_.on_ongoing) options_.on_ongoing("", false);
   client_.Write(
       Put(file_, options_,
           absl::StrCat(options_.force ? "force=true" : "force=false",
@@ -473,14 +505,18 @@ void Deployer::OnRechecked(const client::Answer<client::DryRun>& dry_run) {
 }
 
 void Deployer::Poll() {
+  if (options_.on_ongoing && IsNews("ongoing", following_))
+    options_.on_ongoing(following_, !failure_.empty());
   client_.Read(
-      Get(absl::StrCat("/v2/quorate/deployments", client::IdPath(following_))),
+      Get(absl::StrCat("/v2/quorate/deployments", client::IdPath(following_),
+                       cursor_.empty() ? "" : "?since=", cursor_)),
       Then<answers::DeploymentProgress>(&Deployer::OnProgress,
                                         &Deployer::Poll));
 }
 
 void Deployer::OnProgress(const answers::DeploymentProgress& progress) {
   if (HasEnded(progress)) {
+    cursor_.clear();
     for (const std::string& id : progress.awaited_by())
       result_.awaited_by.push_back(Printable(id));
     return OnOutcome(progress);
@@ -520,17 +556,27 @@ void Deployer::OnProgress(const answers::DeploymentProgress& progress) {
         app.id(), " answers at ", absl::StrJoin(app.answers_at(), ", ")));
     Report(answers, "", answers);
   }
+  ConcludeOrPoll(progress);
+}
 
+void Deployer::ConcludeOrPoll(const answers::DeploymentProgress& progress) {
+  const auto actions = AppsOf(progress);
   const auto is_busy = [](const answers::AppSummary& app) {
     return !AwaitsPromotion(app) && !app.reason().empty();
   };
-  if (std::ranges::any_of(actions, AwaitsPromotion) &&
-      std::ranges::none_of(actions, is_busy)) {
+  const bool is_held = std::ranges::any_of(actions, AwaitsPromotion) &&
+                       std::ranges::none_of(actions, is_busy);
+  if (!is_held && !HasFinishedOwnPart(progress)) {
+    cursor_ = progress.cursor();
+    return RunLater(&Deployer::Poll);
+  }
+  // A service that the answer has left out may still be waiting.
+  if (!std::exchange(cursor_, "").empty()) return Poll();
+  if (is_held) {
     return Conclude(absl::StrCat("deployment ", following_,
                                  " is held; 'mesos promote' continues it, and "
                                  "'mesos rollback' undoes it"));
   }
-  if (!HasFinishedOwnPart(progress)) return RunLater(&Deployer::Poll);
   Conclude(absl::StrCat("the change is in effect, and deployment ", following_,
                         " goes on with its other services"));
 }

@@ -62,11 +62,18 @@ struct DeployOptions {
   std::function<void(int64_t step, const std::string& id,
                      const std::string& line)>
       on_progress = nullptr;
-  // For people: shortens built images' digests, and hides the label that
-  // repeats them.
-  bool hides_image_label = false;
   // Unique to this change. With it, Marathon recognizes a repeated request.
   std::string request_id = {};
+  std::string message = {};  // For the history.
+  // Whether to wait for a deployment that is in the way, instead of failing. No
+  // value if the command offers no such choice.
+  std::optional<bool> queue = {};
+  // If set, it gets the lines about that wait, instead of `print`.
+  std::function<void(const std::string& line)> on_queued = nullptr;
+  // If set, it is told which deployment goes on without the deployer. The id is
+  // empty while Marathon has not answered, and has no value after a refusal.
+  std::function<void(const std::optional<std::string>& id, bool undoes_failure)>
+      on_ongoing = nullptr;
 };
 
 struct DeployResult {
@@ -116,6 +123,10 @@ class Deployer {
 
   void Preview();
   void OnPreview(const client::Answer<client::DryRun>& dry_run);
+  // Asks about the deployment that has caused `refusal_`. Then waits for its
+  // end, or fails with its description.
+  void InspectLock();
+  void OnLockInspected(const absl::StatusOr<json::Value>& body);
   // Uploads the missing files one by one, and then sends the definitions.
   void Submit();
   void OnUploaded(const answers::Upload& answer);
@@ -128,6 +139,8 @@ class Deployer {
   void Follow(absl::string_view deployment_id);
   void Poll();
   void OnProgress(const answers::DeploymentProgress& progress);
+  // Concludes if the deployment need not be awaited, and otherwise polls again.
+  void ConcludeOrPoll(const answers::DeploymentProgress& progress);
   void ReportCrash(const answers::AppSummary& app, absl::string_view since);
   // True if the change has joined an earlier deployment, and need not wait for
   // the rest of that.
@@ -170,7 +183,9 @@ class Deployer {
   std::vector<client::MissingFiles> to_upload_;
   bool submitted_ = false;  // A request that changes something was sent.
   bool finished_ = false;
-  std::string following_;         // The deployment, or its rollback.
+  absl::Status refusal_;   // Set while another deployment is in the way.
+  std::string following_;  // The deployment, or its rollback.
+  std::string cursor_;     // If set, the next poll asks only for changes.
   std::string accepted_version_;  // Of the submitted change.
   std::string failure_;           // Set while a rollback is being followed.
   std::string success_;           // Set once a deployment has succeeded.

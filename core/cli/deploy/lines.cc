@@ -1,6 +1,7 @@
 #include "core/cli/deploy/lines.h"
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <utility>
 
@@ -18,10 +19,15 @@ namespace {
 
 using json::Value;
 
-std::string FieldValue(const Value& value) {
+// A key of a Compose file has a text, and a path has JSON.
+std::string FieldValue(const std::string& path, const Value& value) {
   constexpr size_t kMaxBytes = 200;
   if (value.is_null()) return "(unset)";
-  return Printable(marathon::Abbreviate(marathon::ToText(value), kMaxBytes));
+  return Printable(
+      marathon::Abbreviate(!path.starts_with('/') && value.is_string()
+                               ? std::string(value.AsString())
+                               : marathon::ToText(value),
+                           kMaxBytes));
 }
 
 std::vector<std::string> WarningsAbout(const std::string& id,
@@ -120,14 +126,16 @@ std::vector<std::string> JoinWarnings(const std::vector<std::string>& lines) {
 
 std::string FieldChangeLine(const client::FieldChange& field) {
   if (!field.file.empty()) return "  new content in " + Printable(field.file);
+  if (field.before.is_null() && field.after.is_null())
+    return "  " + Printable(field.path);
   if (marathon::HoldsVariables(field.path))
     return absl::StrCat("  ", Printable(field.path), ": ",
                         field.before.is_null()  ? "added"
                         : field.after.is_null() ? "removed"
                                                 : "changed");
   return absl::StrCat("  ", Printable(field.path), ": ",
-                      FieldValue(field.before), " -> ",
-                      FieldValue(field.after));
+                      FieldValue(field.path, field.before), " -> ",
+                      FieldValue(field.path, field.after));
 }
 
 std::vector<std::string> ChangeLines(const client::DryRun& dry_run) {
@@ -147,11 +155,51 @@ std::vector<std::string> ChangeLines(const client::DryRun& dry_run) {
         absl::StrCat(updates ? "update" : kind, " ", Printable(change.id),
                      kind == "restart" ? " (replaces all instances)" : "",
                      kind == "scale" ? " (no restart)" : ""));
-    for (const client::FieldChange& field : change.fields) {
+    for (const client::FieldChange& field :
+         change.keys.empty() ? change.fields : change.keys) {
       lines.push_back(FieldChangeLine(field));
     }
   }
   return lines;
+}
+
+std::vector<std::string> StopLines(const client::DryRun& dry_run,
+                                   bool is_of_file) {
+  std::vector<std::string> lines;
+  for (const std::string& id : dry_run.left_stopped) {
+    lines.push_back(Printable(absl::StrCat(
+        "note: ", id, " stays stopped; ",
+        problems::Advice(problems::Remedy::kStartProject, id), " starts it")));
+  }
+  std::vector<std::string> started;
+  for (const client::Change& change : dry_run.changes) {
+    if (std::ranges::any_of(change.keys, [](const client::FieldChange& key) {
+          return key.path == "replicas" && key.before.AsString() == "0";
+        }))
+      started.push_back(change.id);
+  }
+  if (is_of_file && !started.empty())
+    lines.push_back(Printable(absl::StrCat(
+        "note: this starts ", SomeOf(started),
+        "; a stop with --keep-stopped lasts through deployments")));
+  return lines;
+}
+
+std::string SomeOf(const std::vector<std::string>& ids) {
+  constexpr size_t kShown = 5;
+  if (ids.size() <= kShown + 1) return absl::StrJoin(ids, ", ");
+  return absl::StrCat(absl::StrJoin(ids.begin(), ids.begin() + kShown, ", "),
+                      " and ", ids.size() - kShown, " more");
+}
+
+std::string LockText(const answers::DeploymentProgress& running) {
+  return Printable(absl::StrCat(
+      "deployment ", running.id(),
+      running.rollback_of().empty() ? "" : ", a rollback", ", which ",
+      running.user().empty() ? "began" : running.user() + " began", " ",
+      TextOf(io::Duration(std::chrono::seconds(running.age_seconds()))),
+      " ago, is still running on ",
+      SomeOf(answers::ToVector(running.affected()))));
 }
 
 std::vector<std::string> StepLines(const client::DryRun& dry_run) {

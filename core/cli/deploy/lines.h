@@ -14,6 +14,7 @@
 namespace quorate::answers {
 class AppList;
 class AppSummary;
+class DeploymentProgress;
 }  // namespace quorate::answers
 
 namespace quorate::cli {
@@ -31,6 +32,14 @@ std::vector<std::string> JoinWarnings(const std::vector<std::string>& lines);
 std::string FieldChangeLine(const client::FieldChange& field);
 std::vector<std::string> ChangeLines(const client::DryRun& dry_run);
 std::vector<std::string> StepLines(const client::DryRun& dry_run);
+// Names the services that stay stopped, and those that a file starts.
+std::vector<std::string> StopLines(const client::DryRun& dry_run,
+                                   bool is_of_file);
+
+// "/a, /b, /c, /d, /e and 7 more".
+std::string SomeOf(const std::vector<std::string>& ids);
+// Says whose deployment is in the way, since when, and on which services.
+std::string LockText(const answers::DeploymentProgress& running);
 
 // "/web: 2 of 3 running, 1 healthy; <reason>".
 std::string SummaryLine(const answers::AppSummary& summary);

@@ -22,6 +22,7 @@
 #include "core/cli/commands/cluster_commands.h"
 #include "core/cli/commands/down_command.h"
 #include "core/cli/commands/drain_command.h"
+#include "core/cli/commands/history_command.h"
 #include "core/cli/commands/hosts/backup_command.h"
 #include "core/cli/commands/hosts/join_commands.h"
 #include "core/cli/commands/hosts/keys_command.h"
@@ -77,7 +78,7 @@ const Subcommand kCommands[] = {
     {"cp", "copies files out of or into a container", CopyTaskFiles},
     {"restart", "restarts a project or a service", Restart},
     {"stop", "stops a project or a service, or the runs of a job", Stop},
-    {"start", "starts a stopped project again", StartProject},
+    {"start", "starts a stopped project or service again", StartProject},
     {"scale", "sets the number of a service's replicas", Scale},
     {"down", "deletes a project, and keeps its volumes", TakeProjectDown},
     {"projects", "lists the Compose projects", ShowProjects},

@@ -31,11 +31,33 @@ struct LogMerger::Cursor {
   std::optional<uint64_t> offset;
   std::optional<uint64_t> tail;
   bool is_last_read = false;  // The task had ended when the request was sent.
+  // Set until `lines` has the whole tail. Nothing of the task is shown so long.
+  bool gathers_tail = false;
+  uint64_t line_ends = 0;  // Those that it has gathered.
   // With the stream on which each is to be shown.
   std::deque<std::pair<io::Stdio::Stream, Lines>> lines;
 
   const char* name() const {
     return stream == io::Stdio::Stream::kOut ? "stdout" : "stderr";
+  }
+  // The last line may lack its end.
+  uint64_t CountLines() const {
+    return line_ends +
+           (!lines.empty() && !lines.back().second.data.ends_with('\n'));
+  }
+  // Drops up to `count` lines of the first time, and returns their number.
+  uint64_t DropFirstLines(uint64_t count) {
+    std::string& data = lines.front().second.data;
+    uint64_t dropped = 0;
+    size_t end = 0;
+    while (dropped < count && end < data.size()) {
+      const size_t newline = data.find('\n', end);
+      end = newline == data.npos ? data.size() : newline + 1;
+      dropped += newline != data.npos || lines.size() == 1;
+    }
+    data.erase(0, end);
+    if (data.empty()) lines.pop_front();
+    return dropped;
   }
 };
 
@@ -45,6 +67,7 @@ struct LogMerger::Task {
   std::string directory;  // Empty until the agent's state has named it.
   std::array<Cursor, 2> cursors;
   absl::Status error;
+  bool joins_tails = false;  // Until both cursors have gathered theirs.
 
   const LogReader::Relay* relay() const {
     return std::get_if<LogReader::Relay>(&source.place);
@@ -102,6 +125,7 @@ void LogMerger::Add(Source source) {
   for (Cursor& cursor : task.cursors) {
     cursor.task = &task;
     cursor.tail = task.source.tail;
+    task.joins_tails = cursor.gathers_tail = cursor.tail > 0;
     cursor.state = Cursor::State::kWanted;
     host->queue.push_back(&cursor);
   }
@@ -199,6 +223,11 @@ void LogMerger::OnResponse(Host& host, bool is_state,
                              : status == 200 ? OnPage(cursor, response->body)
                                              : OnMissing(cursor);
   if (!taken.ok()) Fail(*cursor.task, taken);
+  JoinTails(*cursor.task);
+  // Emit asks only for the streams of which it has passed on lines.
+  for (Cursor& each : cursor.task->cursors) {
+    if (each.state == Cursor::State::kBehind && each.lines.empty()) Want(each);
+  }
 }
 
 void LogMerger::RetryIfSlow(Host& host, bool is_state,
@@ -295,6 +324,8 @@ absl::Status LogMerger::OnPage(Cursor& cursor, const std::string& body) {
     Lines lines{item["time"].AsInt(), item["estimated"].AsBool()};
     if (!absl::Base64Unescape(item["base64"].AsString(), &lines.data))
       return malformed;
+    if (cursor.gathers_tail)
+      cursor.line_ends += std::ranges::count(lines.data, '\n');
     cursor.lines.emplace_back(cursor.stream, std::move(lines));
   }
   cursor.offset = page["next"].AsUint();
@@ -303,8 +334,9 @@ absl::Status LogMerger::OnPage(Cursor& cursor, const std::string& body) {
   cursor.state = page["more"].AsBool() ? Cursor::State::kBehind
                  : cursor.is_last_read ? Cursor::State::kEnded
                                        : Cursor::State::kCaughtUp;
-  if (cursor.state == Cursor::State::kBehind && cursor.lines.empty())
-    Want(cursor);
+  cursor.gathers_tail &= cursor.state == Cursor::State::kBehind &&
+                         cursor.line_ends < cursor.task->source.tail;
+  if (cursor.gathers_tail) Want(cursor);
   return absl::OkStatus();
 }
 
@@ -312,6 +344,7 @@ absl::Status LogMerger::OnMissing(Cursor& cursor) {
   cursor.state =
       cursor.is_last_read ? Cursor::State::kEnded : Cursor::State::kCaughtUp;
   cursor.tail.reset();
+  cursor.gathers_tail = false;
   if (!cursor.is_last_read || cursor.stream == io::Stdio::Stream::kErr)
     return absl::OkStatus();
   return absl::NotFoundError(absl::StrCat(
@@ -322,6 +355,22 @@ absl::Status LogMerger::OnMissing(Cursor& cursor) {
           : ": the task has not started, or its sandbox was removed"));
 }
 
+void LogMerger::JoinTails(Task& task) {
+  auto& [out, err] = task.cursors;
+  if (out.gathers_tail || err.gathers_tail ||
+      !std::exchange(task.joins_tails, false))
+    return;
+  const uint64_t all = out.CountLines() + err.CountLines();
+  uint64_t excess = all - std::min(all, *task.source.tail);
+  while (excess > 0 && !(out.lines.empty() && err.lines.empty())) {
+    const bool is_out_first =
+        err.lines.empty() ||
+        (!out.lines.empty() &&
+         out.lines.front().second.time_ms <= err.lines.front().second.time_ms);
+    excess -= (is_out_first ? out : err).DropFirstLines(excess);
+  }
+}
+
 void LogMerger::MarkLate(Host& host) {
   if (!std::exchange(host.is_late, true)) callbacks_.on_late(host.name);
 }
@@ -330,7 +379,11 @@ void LogMerger::MarkLate(Host& host) {
 void LogMerger::Fail(Task& task, const absl::Status& error) {
   std::erase_if(task.host->queue,
                 [&](const Cursor* cursor) { return cursor->task == &task; });
-  for (Cursor& cursor : task.cursors) cursor.state = Cursor::State::kEnded;
+  for (Cursor& cursor : task.cursors) {
+    cursor.state = Cursor::State::kEnded;
+    cursor.gathers_tail = false;
+  }
+  JoinTails(task);
   task.error = error;
 }
 
@@ -373,7 +426,8 @@ void LogMerger::Emit() {
     for (Cursor& cursor : task.cursors) {
       // Later sections are awaited too, or a pager could make them time out.
       if (is_awaited(cursor)) return;
-      if (!cursor.lines.empty() && task.source.section <= section_)
+      if (!cursor.lines.empty() && task.source.section <= section_ &&
+          !task.joins_tails)
         ready.push_back(&cursor);
     }
   }

@@ -5,8 +5,8 @@
 //   for (...) merger.Add({...});
 //   merger.Resume();
 //
-// Each host has one connection, and each stream one page in memory. Lines of
-// different hosts are in order as far as their clocks agree.
+// Each host has one connection, and each stream one page or its tail in memory.
+// Lines of different hosts are in order as far as their clocks agree.
 
 #ifndef QUORATE_CORE_CLI_TASKS_LOG_MERGER_H_
 #define QUORATE_CORE_CLI_TASKS_LOG_MERGER_H_
@@ -62,7 +62,7 @@ class LogMerger {
     std::string host;
     bool is_silent = false;
     bool has_ended = false;
-    std::optional<uint64_t> tail;  // Of each stream.
+    std::optional<uint64_t> tail;  // Of both streams together.
     std::function<std::string()> authorization;
     std::function<void(io::Stdio::Stream, const Lines&)> on_lines;
     // The last callback. Unimplemented means that the agent is one of the
@@ -104,6 +104,9 @@ class LogMerger {
   absl::Status OnAgentState(Host& host, const std::string& body);
   absl::Status OnPage(Cursor& cursor, const std::string& body);
   absl::Status OnMissing(Cursor& cursor);
+  // Once both streams have their tails, drops all but the last lines of the
+  // two.
+  static void JoinTails(Task& task);
   void MarkLate(Host& host);
   void Fail(Task& task, const absl::Status& error);
   // Passes on the lines that no other stream can precede, and ends tasks.

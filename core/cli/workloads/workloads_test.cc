@@ -8,6 +8,7 @@
 #include "core/cli/workloads/line_splitter.h"
 #include "core/cli/workloads/names.h"
 #include "core/cli/workloads/task_selection.h"
+#include "core/protocol/answers/apps.pb.h"
 #include "gtest/gtest.h"
 
 namespace quorate::cli {
@@ -138,16 +139,17 @@ TEST(History, NamesTheFieldThatAVersionHasChanged) {
   const auto versions = json::Parse(R"([
       {"id":"/a","version":"2","cmd":"new"},
       {"id":"/a","version":"1","cmd":"old"}])");
-  EXPECT_TRUE(HistoryLines(versions.value().items())[1].ends_with(
-      R"(/cmd: "old" -> "new")"));
+  EXPECT_TRUE(absl::StrContains(HistoryLines(versions.value().items(), {})[1],
+                                R"(/cmd: "old" -> "new"  )"));
 }
 
 TEST(History, ShowsWhereLongValuesDiffer) {
   const auto versions = json::Parse(R"([
       {"id":"/a","cmd":"exec /opt/shop/bin/server --port=80 --workers=8"},
       {"id":"/a","cmd":"exec /opt/shop/bin/server --port=80 --workers=4"}])");
-  EXPECT_TRUE(HistoryLines(versions.value().items())[1].ends_with(
-      R"(/cmd: ...rt=80 --workers=4" -> ...rt=80 --workers=8")"));
+  EXPECT_TRUE(absl::StrContains(
+      HistoryLines(versions.value().items(), {})[1],
+      R"(/cmd: ...rt=80 --workers=4" -> ...rt=80 --workers=8"  )"));
 }
 
 }  // namespace

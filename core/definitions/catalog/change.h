@@ -72,6 +72,7 @@ struct Purpose {
   std::string subject = {};  // The app, pod or project that the request names.
   std::string project = {};  // `subject` or its project, if there is one.
   VersionToRestore target = {};
+  std::string message = {};  // The requester's note for the history.
 };
 
 // What a change brings back of one app or pod.

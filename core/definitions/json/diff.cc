@@ -54,8 +54,9 @@ bool HoldsVariables(absl::string_view path) {
   if (absl::StartsWith(path, "/containers("))
     path.remove_prefix(path.find(')') + 1);
   absl::ConsumePrefix(&path, "/");
-  const absl::string_view key = path.substr(0, path.find_first_of("/("));
-  return key == "env" || key == "environment" || key == "environmentVariables";
+  const absl::string_view key = path.substr(0, path.find_first_of("/(."));
+  return key == "env" || key == "environment" ||
+         key == "environmentVariables" || key == "post_start";
 }
 
 std::vector<FieldChange> ChangedFields(const RunSpec& before,

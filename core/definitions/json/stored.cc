@@ -115,6 +115,7 @@ void WriteMeaning(const Change& change, ObjectWriter& out) {
   out.Put("kind", NameOf(purpose.kind, kPurposeNames));
   out.PutIfSet("requester", purpose.requester);
   out.PutIfSet("subject", purpose.subject).PutIfSet("project", purpose.project);
+  out.PutIfSet("message", purpose.message);
   if (purpose.target.number != 0) out.Put("target", purpose.target.number);
   if (purpose.target.is_partial) out.Put("partial", true);
   if (change.declares_replicas) out.Put("declaresReplicas", true);
@@ -131,6 +132,7 @@ bool ReadMeaning(const Field& field, Change& change) {
   field["requester"].Read(purpose.requester);
   field["subject"].Read(purpose.subject);
   field["project"].Read(purpose.project);
+  field["message"].Read(purpose.message);
   field["target"].Read(purpose.target.number);
   field["partial"].Read(purpose.target.is_partial);
   field["declaresReplicas"].Read(change.declares_replicas);

@@ -21,6 +21,7 @@
 #include "core/marathon/http/views/deployments.h"
 #include "core/marathon/ingress/issuer.h"
 #include "core/marathon/ingress/parts.h"
+#include "core/marathon/projects/records/project.h"
 #include "core/marathon/volumes/parts.h"
 #include "core/marathon/volumes/routes/files.h"
 #include "core/network/haproxy/problems.h"
@@ -152,6 +153,27 @@ bool MovesHeads(const State& state, const Change& change) {
          });
 }
 
+// The services that a user might expect `change` to start, and that it leaves
+// stopped.
+std::vector<std::string> ServicesLeftStopped(const State& state,
+                                             const Change& change) {
+  const Purpose& purpose = change.purpose;
+  std::vector<std::string> ids;
+  if (purpose.project.empty() || purpose.kind == Purpose::Kind::kStop ||
+      purpose.kind == Purpose::Kind::kEdit)
+    return ids;
+  for (const auto& [id, spec] : ServicesOf(state.catalog, purpose.project)) {
+    const RunSpecPtr& after =
+        change.specs.contains(id) ? change.specs.at(id).after : spec;
+    const RevisionTree& tree = state.revisions.at(id);
+    if (after && after->instances == 0 && IsWithin(id, purpose.subject) &&
+        (tree.StaysStopped() ||
+         (purpose.kind == Purpose::Kind::kStart && tree.current().ran > 0)))
+      ids.push_back(id);
+  }
+  return ids;
+}
+
 // With restores=VERSION, the new definition has that version's configuration
 // and revision, as after the rollback of a deployment.
 absl::StatusOr<Change> AsRestoration(const Call& call, Change change) {
@@ -231,6 +253,7 @@ http::Response ApiSteps::DryRunResponse(const Call& call,
                        item.Put("codes", admitted.warning_codes.at(own.first));
                      });
     out.PutEachIfAny("consequences", admitted.consequences, WriteConsequence);
+    out.PutIfSet("leftStopped", ServicesLeftStopped(state, change));
     if (changes_version || MovesHeads(state, change))
       out.Put("changesRevisions", true);
     out.Put("volumeRetentionSeconds",

@@ -6,6 +6,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/crypto/secret.h"
+#include "core/base/text/text.h"
+#include "core/definitions/json/text.h"
 #include "core/definitions/spec/id.h"
 #include "core/definitions/spec/problem.h"
 #include "core/marathon/http/authorization.h"
@@ -76,10 +78,15 @@ http::Response DeploymentResult(const Submitted& submitted) {
 }
 
 Purpose PurposeOf(const Call& call, Purpose::Kind kind, std::string project) {
+  constexpr size_t kMaxMessageBytes = 200;
+  // A follower sends the subject of its commit.
+  const std::string message = call.query.Last("message").value_or(
+      call.query.Last("subject").value_or(""));
   return {.kind = kind,
           .requester = call.request.principal.value_or(""),
           .subject = call.id,
-          .project = std::move(project)};
+          .project = std::move(project),
+          .message = Abbreviate(text::ValidUtf8(message), kMaxMessageBytes)};
 }
 
 Intent IntentOf(const Call& call, bool force_by_default) {

@@ -49,7 +49,7 @@ struct Intent {
   std::optional<ProjectIntent> project;
   // In a dry run: the client will move Marathon off a port that it publishes.
   bool moves_marathon = false;
-  // The project returns to another version, even if nothing else differs.
+  // The request changes the project's records, even if nothing else differs.
   bool changes_version = false;
 };
 

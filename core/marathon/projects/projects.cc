@@ -179,6 +179,18 @@ void Projects::ReplaceFiles(const std::string& id, VersionFiles source,
   Save(id);
 }
 
+void Projects::KeepStopped(const std::string& id,
+                           const std::set<std::string>& services,
+                           bool is_separate) {
+  for (const std::string& service : services) {
+    RevisionTree& tree = context_.state.revisions.at(service);
+    tree.is_kept_stopped = true;
+    context_.journal.Save(service, tree);
+    if (is_separate) projects_[id].stopped.erase(service);
+  }
+  due_.insert(id);
+}
+
 void Projects::OnDeploymentEnded(const DeploymentPlan& plan,
                                  DeploymentOutcome::Result result) {
   outcomes_.OnDeploymentEnded(plan,
@@ -206,6 +218,7 @@ void Projects::Flush() {
     if (is_idle) {
       Settle(id);
       project.requester.clear();
+      project.message.clear();
       project.proposed.reset();
     }
     DropVersions(id);
@@ -260,6 +273,7 @@ void Projects::CompleteVersion(const std::string& id, ProjectVersion& version) {
   const Project& project = projects_.at(id);
   version.time = context_.clock.WallNow();
   version.user = project.requester;
+  version.message = project.message;
   version.bytes = version.source.Bytes();
   for (const auto& [service, spec] : version.services)
     version.bytes += SizeOf(*spec);

@@ -58,6 +58,11 @@ class Projects {
   void ReplaceFiles(const std::string& id, VersionFiles source,
                     const ServiceOrigins& origins);
 
+  // Makes the stop of these services of `id` last, in the turn of its
+  // submission. With `is_separate`, a start of the whole project skips them.
+  void KeepStopped(const std::string& id, const std::set<std::string>& services,
+                   bool is_separate);
+
   void OnDeploymentEnded(const DeploymentPlan& plan,
                          DeploymentOutcome::Result result);
   // Records the versions that this turn has completed.

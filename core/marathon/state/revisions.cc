@@ -35,7 +35,9 @@ RevisionId Revise(RevisionTree& tree, const Redefinition& change) {
                    .cause = Revision::Cause::kCreation,
                    .content = change.content,
                    .definition = change.version,
-                   .replicas = change.instances};
+                   .replicas = change.instances,
+                   .user = change.user,
+                   .message = change.message};
   if (!tree.is_deleted && change.cause != Revision::Cause::kCreation) {
     next.cause = change.cause;
     if (!change.declares_replicas) {
@@ -144,6 +146,7 @@ void Prune(RevisionTree& tree, const std::set<RevisionId>& listed) {
 
 int InstancesAfterRollback(const RevisionTree& tree, RevisionId target,
                            int present) {
+  if (tree.StaysStopped()) return 0;
   const Revision& revision = tree.all.at(target);
   return !tree.is_deleted && revision.replicas == tree.current().replicas
              ? present

@@ -56,6 +56,9 @@ struct Revision {
   Version definition = {};
   int replicas = 0;  // What the latest file has asked for.
   int ran = 0;       // Its number of instances, before any stop.
+  // These two are from the Purpose of the change that made it.
+  std::string user = {};
+  std::string message = {};
 };
 
 struct RevisionTree {
@@ -67,12 +70,19 @@ struct RevisionTree {
   RevisionId RevisionAt(Version version) const;
   // The kept ancestors of `id`, nearest first. `id` itself comes first.
   std::vector<RevisionId> LineageOf(RevisionId id) const;
+  // Whether files, commits and rollbacks must leave it without instances.
+  bool StaysStopped() const {
+    return is_kept_stopped && instances == 0 && !is_deleted;
+  }
 
   std::map<RevisionId, Revision> all;
   RevisionId head = kNoRevision;  // It stays after a deletion.
   bool is_deleted = true;
   // A rollback has moved the head, and has not been seen to end well.
   bool is_returning = false;
+  // A user has asked for a lasting stop. This outlasts the start until the next
+  // change, so that a start that is undone returns to the same stop.
+  bool is_kept_stopped = false;
   // These two describe the catalog's definition. Another version there shows
   // that an earlier release has led in between.
   Version latest = {};
@@ -96,6 +106,8 @@ struct Redefinition {
   Revision::Cause cause = Revision::Cause::kUpgrade;
   bool declares_replicas = false;  // A project's file gives `instances`.
   RevisionId restores = kNoRevision;
+  std::string user = {};
+  std::string message = {};
 };
 
 // Adds a revision, returns to one, or only notes a scaling or a restart.

@@ -19,6 +19,7 @@ void Change::Read(const Field& in) {
   in.Optional("warnings", warnings);
   in.Optional("deletesJob", deletes_job);
   in.Optional("stopsJob", stops_job);
+  in.Optional("keys", keys);
 }
 
 void StepAction::Read(const Field& in) {
@@ -52,6 +53,7 @@ void DryRun::Read(const Field& in) {
   in.Optional("missingFiles", missing_files);
   in.Optional("warnings", warned);
   in.Optional("consequences", consequences);
+  in.Optional("leftStopped", left_stopped);
 }
 
 void AcceptedChange::Read(const Field& in) {

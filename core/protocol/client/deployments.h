@@ -43,6 +43,8 @@ struct Change {
   // It ends the job of a scheduled service. Release 3.5 does not say.
   bool deletes_job = false;
   bool stops_job = false;
+  // For a Compose service, `fields` in terms of its file.
+  std::vector<FieldChange> keys = {};
 
   bool DestroysVolumes() const {
     return resident && kind == "delete" && volume_retention_seconds == 0;
@@ -93,6 +95,7 @@ struct DryRun {
   // The ids and warnings of admission, also for unchanged definitions.
   std::vector<Change> warned;
   std::vector<Consequence> consequences = {};
+  std::vector<std::string> left_stopped = {};  // Ids of services.
 
   void Read(const Field& in);
 };

@@ -25,6 +25,16 @@ void Refusal::Read(const Field& in) {
 constexpr char kCauseUrl[] = "quorate/http-status";
 constexpr char kCodesHeader[] = "Quorate-Codes";  // See codes.h.
 constexpr char kNoConnection[] = "no connection";
+constexpr char kLockUrl[] = "quorate/lock";
+
+absl::Status WithLock(absl::Status error, const std::string& deployment_id) {
+  error.SetPayload(kLockUrl, absl::Cord(deployment_id));
+  return error;
+}
+
+std::string LockOf(const absl::Status& error) {
+  return std::string(error.GetPayload(kLockUrl).value_or(absl::Cord()));
+}
 
 absl::Status WithCause(absl::Status error,
                        const absl::StatusOr<http::Response>& response) {

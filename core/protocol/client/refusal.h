@@ -41,6 +41,11 @@ struct Refusal {
 absl::Status WithCause(absl::Status error,
                        const absl::StatusOr<http::Response>& response);
 
+// Records a deployment that is in the way of the request.
+absl::Status WithLock(absl::Status error, const std::string& deployment_id);
+// That deployment, or "".
+std::string LockOf(const absl::Status& error);
+
 // Zero if there was no response.
 int HttpStatusOf(const absl::Status& error);
 

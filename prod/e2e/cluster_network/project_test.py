@@ -97,8 +97,8 @@ class ProjectTest(ProjectCase):
         self.deploy("two", more="  tool: *common\n")
         self.assertRegex(self.deploy("bad", status=3, FIRST="false"),
                          "(?s)--remove-orphans.*the rollback succeeded")
-        self.assertRegex(self.mesos("history shop"), r"CHANGE\n +2 .* current "
-                         r".*/shop/migrate, /shop/tool, /shop/web\n +1 ")
+        self.assertRegex(self.mesos("history shop"), r"SAGE\n +2 .* current "
+                         r".*/shop/migrate, /shop/tool, /shop/web  .*\n +1 ")
         self.assertIn("delete /shop/tool",
                       self.mesos("rollback shop --dry-run"))
         self.mesos("rollback shop --detach")

@@ -260,7 +260,8 @@ class WorkingDayTest(unittest.TestCase):
         await_lines("] new\n", 1)
         self.assertTrue(self.mesos.json("scale db-prod 2")["succeeded"])
         self.assertRegex(self.mesos("history db-prod"),
-                         r"/instances: 1 -> 2\n.*/cmd: .*\n.*restart\n")
+                         r"/instances: 1 -> 2 +current .*\n"
+                         r".*/cmd: .*\n.*restart  ")
         self.mesos("rollback db-prod")
         await_lines("] I am db-prod\n", 4)
         self.mesos("stop db-prod")

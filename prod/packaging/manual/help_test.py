@@ -49,7 +49,7 @@ class HelpTest(unittest.TestCase):
                     self.assertEqual(parse_error(words), "")
 
     def test_wrong_examples_do_not_parse(self):
-        for line in ("scale web", "ps --wide", "drain host2 --wait=soon",
+        for line in ("scale", "ps --wide", "drain host2 --wait=soon",
                      "security init --wide", "simulate file --wide"):
             self.assertIn("--help", parse_error(line.split()))
 

@@ -87,6 +87,7 @@ class Terminal::Invocation : public SimulatedShell {
     streams_.Type(options_.input);
     exit_.code = StatusOf(command);
     if (exit_.code == kInterrupted) {
+      exit_.output += streams_.last_words();
       exit_.message = "it is interrupted after: " + exit_.message;
       exit_.status = absl::DeadlineExceededError(exit_.message);
     } else if (exit_.code != Session::kOk) {

@@ -32,6 +32,8 @@ class ScriptedTerminal final : public io::Terminal {
   void StopReading() { has_reader_ = false; }
   // Returns false if the command does not handle signals.
   bool Raise(Signal signal);
+  // What the user sees if a signal ends the command.
+  const std::string& last_words() const { return last_words_; }
 
   // ---- The command ----
 
@@ -44,6 +46,7 @@ class ScriptedTerminal final : public io::Terminal {
   std::optional<std::string> Ask(absl::string_view question,
                                  io::Duration timeout) override;
   void SetRaw(bool is_raw) override { is_raw_ = is_raw; }
+  void SetLastWords(const std::string& text) override { last_words_ = text; }
   void HandleSignals(std::function<void(Signal)> handler) override {
     handler_ = std::move(handler);
   }
@@ -53,6 +56,7 @@ class ScriptedTerminal final : public io::Terminal {
   const std::function<void(int, absl::string_view)> show_;
   io::WindowSize size_ = {.rows = 24, .columns = 100};
   std::string input_;
+  std::string last_words_;
   std::optional<std::string> answer_;
   bool has_reader_ = true;
   bool is_raw_ = false;

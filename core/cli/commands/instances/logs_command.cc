@@ -63,7 +63,7 @@ other, unless -f, -t or a filter is given.
   --host=HOST       with --previous and the whole ID of an instance that the
                     history no longer has: where it ran, as HOST or
                     HOST/AGENT_ID
-  --tail=LINES      begins with the last LINES lines of each file
+  --tail=LINES      begins with the last LINES lines of each instance
   --timeout=TIME    waits this long for each host (30s), even for a silent one
 
 For operators of Mesos: NAME may also be an app, a pod or a task.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/definitions/json/diff.h"
+#include "core/definitions/json/service_keys.h"
 #include "core/definitions/json/write.h"
 #include "core/definitions/spec/modes.h"
 #include "core/definitions/spec/names.h"
@@ -49,6 +50,9 @@ void WriteSpecChange(const std::pair<const std::string, SpecChange>& item,
   out.Put("id", id).Put("change", kind).Put("restart", entry.Restarts());
   out.PutEach("fields", fields, WriteFieldChange);
   const RunSpecPtr& spec = entry.after ? entry.after : entry.before;
+  if (!fields.empty() && HaveServiceKeys(*entry.before, *entry.after))
+    out.PutEach("keys", ChangedKeys(*entry.before, *entry.after),
+                WriteFieldChange);
   if (!PersistentVolumesOf(*spec).empty()) out.Put("resident", true);
   if (entry.before && IsScheduled(*entry.before) &&
       !(entry.after && IsScheduled(*entry.after)))

@@ -32,6 +32,12 @@ Revision::Cause CauseOfRevision(const SpecChange& entry) {
   return entry.Restarts() ? kUpgrade : kEditInPlace;
 }
 
+bool UndoesDeployment(const Purpose& purpose) {
+  return purpose.kind == Purpose::Kind::kUndo ||
+         (purpose.kind == Purpose::Kind::kRollback &&
+          purpose.target.number == 0);
+}
+
 }  // namespace
 
 void RecordDefinition(
@@ -43,14 +49,21 @@ void RecordDefinition(
     tree.is_deleted = true;
     return;
   }
+  if (!tree.StaysStopped() && !UndoesDeployment(change.purpose))
+    tree.is_kept_stopped = false;
+  // The file's number has not reached a service that stays stopped.
+  const bool declares_replicas =
+      change.declares_replicas && !tree.StaysStopped();
   Define(tree, {.version = entry.after->version,
                 .instances = entry.after->instances,
                 .content = ContentOf(entry, tree, definition_of),
                 .cause = CauseOfRevision(entry),
-                .declares_replicas = change.declares_replicas,
+                .declares_replicas = declares_replicas,
                 .restores = change.restored.contains(id)
                                 ? change.restored.at(id).revision
-                                : kNoRevision});
+                                : kNoRevision,
+                .user = change.purpose.requester.value_or(""),
+                .message = change.purpose.message});
   Prune(tree, ListedRevisions(project, id));
 }
 
@@ -82,6 +95,7 @@ std::set<std::string> RecordRequest(const Change& change,
     if (purpose.kind == kFiles || purpose.kind == kCommit || !entry.before ||
         !entry.after || ConfigDiffers(*entry.before, *entry.after)) {
       project.requester = purpose.requester.value();
+      project.message = purpose.message;
       project.restoring = {};
     }
   }

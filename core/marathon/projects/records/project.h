@@ -65,6 +65,7 @@ struct ProjectVersion {
   std::string user = {};  // Who asked for it. Empty if that is unknown.
   VersionFiles source = {};
   ServiceOrigins origins = {};  // One for each of `services`.
+  std::string message = {};     // The note that `user` has given.
 };
 
 struct Project {
@@ -80,9 +81,10 @@ struct Project {
   std::map<int64_t, ProjectVersion> versions;  // Numbered from 1.
   int64_t current = 0;         // 0 until the first deployment has ended.
   VersionToRestore restoring;  // While the deployment of a rollback runs.
-  // While deployments run: who last changed a definition, and the services that
-  // the latest files have asked for.
+  // While deployments run: who last changed a definition and with which
+  // message, and the services that the latest files have asked for.
   std::string requester;
+  std::string message;
   std::optional<ProjectVersion> proposed;
   InstanceCounts stopped;  // What ran when the project was stopped.
 };

@@ -39,7 +39,8 @@ std::optional<ProjectVersion> DecodeProjectVersion(
       .user = record.user(),
       .source = {.commit = record.commit(),
                  .differs = record.differs_from_files(),
-                 .subject = record.subject()}};
+                 .subject = record.subject()},
+      .message = record.message()};
   for (const records::ProjectVersion::File& file : record.files())
     version.source.files.emplace_back(file.path(), file.content());
   version.bytes = version.source.Bytes();
@@ -69,6 +70,7 @@ records::ProjectVersion RecordOfVersion(int64_t number,
   for (const auto& [service, spec] : version.services)
     record.add_services(EncodeSpec(*spec));
   record.set_user(version.user);
+  if (!version.message.empty()) record.set_message(version.message);
   record.set_commit(version.source.commit);
   if (!version.source.subject.empty())
     record.set_subject(version.source.subject);
@@ -116,6 +118,7 @@ std::string EncodeProject(const Project& project) {
   record.set_restoring(project.restoring.number);
   if (project.restoring.is_partial) record.set_restores_partly(true);
   record.set_requester(project.requester);
+  if (!project.message.empty()) record.set_message(project.message);
   if (project.proposed)
     *record.mutable_proposed() = RecordOfVersion(0, *project.proposed);
   for (const auto& [service, instances] : project.stopped) {
@@ -138,6 +141,7 @@ absl::StatusOr<std::map<std::string, Project>> LoadProjects(
     for (const auto& count : record.stopped())
       project.stopped[count.id()] = count.instances();
     project.requester = record.requester();
+    project.message = record.message();
     if (!record.has_proposed()) continue;
     project.proposed = DecodeProjectVersion(record.proposed());
     if (!project.proposed) return UnreadableProject(key);

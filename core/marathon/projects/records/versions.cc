@@ -96,11 +96,11 @@ bool SettleVersion(Project& project, RevisionTrees& trees,
     return !ids.contains(each.first) || trees.at(each.first).instances > 0;
   });
   // An import creates services without instances, and leaves no versions.
-  const bool has_begun = !project.versions.empty() ||
-                         !project.stopped.empty() ||
-                         std::ranges::any_of(ids, [&](const std::string& id) {
-                           return trees.at(id).instances > 0;
-                         });
+  const bool has_begun =
+      !project.versions.empty() || !project.stopped.empty() ||
+      std::ranges::any_of(ids, [&](const std::string& id) {
+        return trees.at(id).instances > 0 || trees.at(id).StaysStopped();
+      });
   if (ids.empty() || !has_begun) {
     project.current = 0;
     return false;

@@ -45,6 +45,11 @@ void WriteRevisions(const Call& call, const std::string& id,
     item.set_replicas(revision.replicas);
     item.set_ran(revision.ran);
     const RunSpecPtr spec = DefinitionOf(call.state(), project, id, own);
+    item.set_user(revision.user);
+    item.set_message(revision.message);
+    if (spec && spec->app() && spec->app()->container &&
+        spec->app()->container->image)
+      item.set_image(spec->app()->container->image->name);
     if (!spec || call.query.Last("embed") != "labels") continue;
     item.set_embeds_labels(true);
     answers::AddEntries(spec->labels, *item.mutable_labels());

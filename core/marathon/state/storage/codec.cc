@@ -408,10 +408,13 @@ std::string EncodeRevisions(const RevisionTree& tree) {
     out.set_definition(Nanos(revision.definition));
     out.set_replicas(revision.replicas);
     out.set_ran(revision.ran);
+    if (!revision.user.empty()) out.set_user(revision.user);
+    if (!revision.message.empty()) out.set_message(revision.message);
   }
   record.set_head(Nanos(tree.head));
   record.set_is_deleted(tree.is_deleted);
   record.set_is_returning(tree.is_returning);
+  if (tree.is_kept_stopped) record.set_is_kept_stopped(true);
   record.set_latest(Nanos(tree.latest));
   record.set_instances(tree.instances);
   for (const auto& [from, revision] : tree.periods) {
@@ -428,6 +431,7 @@ absl::StatusOr<RevisionTree> DecodeRevisions(const std::string& bytes) {
   RevisionTree tree = {.head = Time(record.head()),
                        .is_deleted = record.is_deleted(),
                        .is_returning = record.is_returning(),
+                       .is_kept_stopped = record.is_kept_stopped(),
                        .latest = Time(record.latest()),
                        .instances = record.instances()};
   for (const records::Revisions::Revision& in : record.revisions()) {
@@ -442,7 +446,9 @@ absl::StatusOr<RevisionTree> DecodeRevisions(const std::string& bytes) {
         .content = Time(in.content()),
         .definition = Time(in.definition()),
         .replicas = in.replicas(),
-        .ran = in.ran()};
+        .ran = in.ran(),
+        .user = in.user(),
+        .message = in.message()};
   }
   for (const records::Revisions::Period& in : record.periods())
     tree.periods[Time(in.from())] = Time(in.revision());

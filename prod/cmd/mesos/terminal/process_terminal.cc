@@ -1,5 +1,6 @@
 #include "prod/cmd/mesos/terminal/process_terminal.h"
 
+#include <glog/logging.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -9,6 +10,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstring>
+#include <tuple>
 #include <utility>
 
 #include "prod/platform/runtime/posix.h"
@@ -21,6 +23,22 @@ static_assert(Signal{SIGHUP} == Signal::kHangUp &&
               Signal{SIGINT} == Signal::kInterrupt &&
               Signal{SIGTERM} == Signal::kTerminate &&
               Signal{SIGWINCH} == Signal::kResize);
+
+// Only the main thread takes signals, and it blocks them while it writes this.
+struct {
+  int fd = -1;
+  size_t size = 0;
+  char text[4096];
+} last_words;
+
+// SA_RESETHAND has restored the default action, which ends the process.
+void SayLastWords(int signal) {
+  // A reader that has gone or stalls must not change how the process ends.
+  pollfd stream = {.fd = last_words.fd, .events = POLLOUT};
+  if (poll(&stream, 1, 0) == 1 && stream.revents == POLLOUT)
+    std::ignore = write(last_words.fd, last_words.text, last_words.size);
+  raise(signal);
+}
 
 // The shell may have left a stream non-blocking.
 void AwaitStream(int fd, int16_t events) {
@@ -125,6 +143,27 @@ void ProcessTerminal::SetRaw(bool is_raw) {
     tcsetattr(fd, TCSADRAIN, &*before_raw_);
     before_raw_.reset();
   }
+}
+
+void ProcessTerminal::SetLastWords(const std::string& text) {
+  struct sigaction action = {};
+  action.sa_handler = SayLastWords;
+  action.sa_flags = SA_RESETHAND;
+  sigemptyset(&action.sa_mask);
+  sigaddset(&action.sa_mask, SIGINT);
+  sigaddset(&action.sa_mask, SIGTERM);
+  sigset_t before;
+  pthread_sigmask(SIG_BLOCK, &action.sa_mask, &before);
+  last_words.fd = Real(io::kStderr);
+  last_words.size = text.copy(last_words.text, sizeof(last_words.text));
+  for (const int signal : {SIGINT, SIGTERM}) {
+    // A shell makes its background jobs ignore SIGINT.
+    struct sigaction present = {};
+    PCHECK(sigaction(signal, nullptr, &present) == 0);
+    if (present.sa_handler == SIG_DFL)
+      PCHECK(sigaction(signal, &action, nullptr) == 0);
+  }
+  pthread_sigmask(SIG_SETMASK, &before, nullptr);
 }
 
 void ProcessTerminal::HandleSignals(std::function<void(Signal)> handler) {

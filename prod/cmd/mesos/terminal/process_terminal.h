@@ -31,6 +31,7 @@ class ProcessTerminal final : public io::Terminal {
   std::optional<std::string> Ask(absl::string_view question,
                                  io::Duration timeout) override;
   void SetRaw(bool is_raw) override;
+  void SetLastWords(const std::string& text) override;
   void HandleSignals(std::function<void(Signal)> handler) override;
 
  private:

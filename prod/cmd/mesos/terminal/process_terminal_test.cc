@@ -120,6 +120,22 @@ std::unique_ptr<TerminalUser> NewRealUser(TerminalUser::Streams streams) {
   return std::make_unique<RealUser>(streams);
 }
 
+void RaiseAfterLastWords(sighandler_t inherited) {
+  signal(SIGINT, inherited);
+  EventLoop loop;
+  ProcessTerminal terminal(loop);
+  terminal.SetLastWords("an outdated text");
+  terminal.SetLastWords("it goes on");
+  raise(SIGINT);
+  _exit(0);
+}
+
+TEST(ProcessTerminalDeathTest, LastWordsDoNotChangeWhatASignalDoes) {
+  EXPECT_EXIT(RaiseAfterLastWords(SIG_DFL), testing::KilledBySignal(SIGINT),
+              "^it goes on$");
+  EXPECT_EXIT(RaiseAfterLastWords(SIG_IGN), testing::ExitedWithCode(0), "^$");
+}
+
 INSTANTIATE_TEST_SUITE_P(Prod, TerminalContract, testing::Values(&NewRealUser));
 
 }  // namespace
