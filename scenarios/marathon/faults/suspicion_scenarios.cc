@@ -294,7 +294,8 @@ SCENARIO(SilentHost, IsNotMistakenForInstancesThatAllHang) {
   const uint64_t epoch = s.group.AwaitLeader().epoch();
   for (sim::AgentNode* agent : s.cluster.agents()) {
     for (const auto& process : agent->processes()) {
-      if (process->alive() && process->name().ends_with("-servers"))
+      if (process->alive() &&
+          process->name().starts_with(agent->name() + "/port"))
         process->Pause();
     }
   }
