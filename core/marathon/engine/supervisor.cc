@@ -44,11 +44,32 @@ void Supervisor::Settle() {
   while (!context_.touched.empty()) {
     const auto id = context_.touched.extract(context_.touched.begin());
     if (Workload* workload = context_.state.FindWorkload(id.value())) {
+      workload->evaluated_at = context_.clock.WallNow();
       Evaluate(*workload);
     }
+    // The evaluation may have ended the workload's own part in its deployment,
+    // as it does at once if that needs no new instance.
+    if (const Workload* held = context_.state.FindWorkload(id.value());
+        held != nullptr && queue_.IsHeld(held->id) &&
+        UnstartedDependency(context_.state, *held).empty())
+      context_.Touch(*held);
+    WakeDependants(id.value());
     if (network_ != nullptr) network_->Touch(id.value());
   }
   if (network_ != nullptr) network_->Flush();
+}
+
+void Supervisor::WakeDependants(const std::string& id) {
+  const auto found = dependants_.find(id);
+  if (found == dependants_.end()) return;
+  std::erase_if(found->second, [&](const std::string& each) {
+    const Workload* held = context_.state.FindWorkload(each);
+    if (held == nullptr) return true;
+    if (UnstartedDependency(context_.state, *held) == id) return false;
+    context_.Touch(*held);
+    return true;
+  });
+  if (found->second.empty()) dependants_.erase(found);
 }
 
 // Each step reads what the earlier ones have written, so their order is fixed.
@@ -122,11 +143,14 @@ void Supervisor::StopSurplus(Workload& workload) {
 }
 
 void Supervisor::QueueLaunches(Workload& workload) {
-  if (UnstartedDependency(context_.state, workload).empty() &&
-      FormerWriter(context_.state, workload) == nullptr &&
-      AwaitedNetworkOwner(context_.state, workload).empty() &&
-      AwaitedDataService(context_.state, workload, context_.clock.Now())
-          .empty()) {
+  if (const std::string id = UnstartedDependency(context_.state, workload);
+      !id.empty()) {
+    dependants_[id].insert(workload.id);
+    queue_.Hold(workload);
+  } else if (FormerWriter(context_.state, workload) == nullptr &&
+             AwaitedNetworkOwner(context_.state, workload).empty() &&
+             AwaitedDataService(context_.state, workload, context_.clock.Now())
+                 .empty()) {
     const auto [spec, count] = LaunchesOf(workload);
     queue_.Set(workload, spec, count);
   } else {
@@ -138,6 +162,14 @@ void Supervisor::QueueLaunches(Workload& workload) {
 
 void Supervisor::CheckInvariants(Invariants& check) const {
   queue_.CheckInvariants(check);
+  for (const auto& [dependency, ids] : dependants_) {
+    for (const std::string& id : ids) {
+      const Workload* held = context_.state.FindWorkload(id);
+      check.Require(held == nullptr || !queue_.IsHeld(id) ||
+                        !UnstartedDependency(context_.state, *held).empty(),
+                    id, "a start wakes its dependants");
+    }
+  }
   for (const auto& [id, workload] : context_.state.workloads) {
     check.Require(!context_.touched.contains(id), id,
                   "a touched workload is evaluated in the same turn");

@@ -5,6 +5,10 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_SUPERVISOR_H_
 #define QUORATE_CORE_MARATHON_ENGINE_SUPERVISOR_H_
 
+#include <map>
+#include <set>
+#include <string>
+
 #include "core/marathon/engine/agents/network_publisher.h"
 #include "core/marathon/engine/context/context.h"
 #include "core/marathon/engine/deployments/deployer.h"
@@ -46,12 +50,16 @@ class Supervisor {
   void Evaluate(Workload& workload);
   void StopSurplus(Workload& workload);
   void QueueLaunches(Workload& workload);
+  // Touches the workloads that need no longer wait for the start of `id`.
+  void WakeDependants(const std::string& id);
 
   Context& context_;
   Tracker& tracker_;
   Reservations& reservations_;
   LaunchQueue queue_;
   Deployer& deployer_;
+  // The ids of the held workloads, by the dependency whose start they await.
+  std::map<std::string, std::set<std::string>> dependants_;
   NetworkPublisher* network_ = nullptr;
   EarlyPulls* pulls_ = nullptr;
   AgentCoverage* coverage_ = nullptr;

@@ -115,6 +115,8 @@ struct Workload {
   // The latest --zk_max_versions definitions, and older ones still in use.
   std::map<Version, RunSpecPtr> versions;
   InstanceSet instances;
+  // When the supervisor last looked at this workload. Not stored.
+  io::WallTime evaluated_at;
 
   // ---- Owned by engine/deployments ----
   // The deployment that locks this id. Empty if there is none.

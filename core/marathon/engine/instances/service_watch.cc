@@ -19,6 +19,7 @@
 #include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/rules/holds.h"
 #include "core/marathon/engine/rules/sidecars.h"
+#include "core/marathon/engine/rules/start_order.h"
 #include "core/marathon/state/replicas.h"
 
 namespace quorate::marathon {
@@ -607,6 +608,13 @@ void ServiceWatch::Poll(const Workload& workload, Watched& entry,
   if (IsOnTrial(context_.state, workload) ||
       (has_successor && !verdict.HasExpired()))
     interval = kUrgentPoll;
+  // In a long deployment, most services have yet to begin or have passed. An
+  // evaluation ends either state, and wakes the service.
+  if (pending.empty() &&
+      (workload.deploying
+           ? !UnstartedDependency(context_.state, workload).empty()
+           : !is_unproven && verdict.state == ServiceVerdict::kServing))
+    interval = kIdlePoll;
 
   io::Duration pause = interval;
   for (const Instance* each : pending) {

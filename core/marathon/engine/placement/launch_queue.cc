@@ -1,10 +1,12 @@
 #include "core/marathon/engine/placement/launch_queue.h"
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 
 #include "core/marathon/engine/placement/homes.h"
 #include "core/marathon/engine/placement/launcher.h"
+#include "core/marathon/engine/rules/start_order.h"
 
 namespace quorate::marathon {
 
@@ -21,6 +23,7 @@ void AddDestination(Context& context, Workload& workload,
 
 void LaunchQueue::Set(Workload& workload, const RunSpecPtr& spec, int count) {
   delays_.erase(workload.id);
+  held_.erase(workload.id);
   if (count == 0) {
     workload.queue.reset();
     return launcher_.Withdraw(workload);
@@ -42,6 +45,20 @@ void LaunchQueue::Set(Workload& workload, const RunSpecPtr& spec, int count) {
 void LaunchQueue::Postpone(Workload& workload, io::Duration delay) {
   Set(workload, nullptr, 0);
   TouchAfter(workload, delay);
+}
+
+void LaunchQueue::Hold(Workload& workload) {
+  Set(workload, nullptr, 0);
+  held_.insert(workload.id);
+  // The dependency's start touches the workload at once. This check, which is
+  // far cheaper than an evaluation, bounds the cost of a missed touch.
+  constexpr io::Duration kRecheckInterval = std::chrono::seconds(2);
+  delays_[workload.id] =
+      context_.clock.RunAfter(kRecheckInterval, [this, &workload] {
+        if (UnstartedDependency(context_.state, workload).empty())
+          return context_.Touch(workload);
+        Hold(workload);
+      });
 }
 
 void LaunchQueue::TouchAfter(const Workload& workload, io::Duration delay) {

@@ -5,6 +5,7 @@
 #define QUORATE_CORE_MARATHON_ENGINE_PLACEMENT_LAUNCH_QUEUE_H_
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "core/marathon/engine/context/context.h"
@@ -30,8 +31,14 @@ class LaunchQueue {
   void Set(Workload& workload, const RunSpecPtr& spec, int count);
   // Queues none, and touches the workload after `delay`.
   void Postpone(Workload& workload, io::Duration delay);
-  // True if the workload is postponed, or waits for the end of its back-off.
-  bool IsDelayed(const std::string& id) const { return delays_.contains(id); }
+  // Queues none until somebody touches the workload.
+  void Hold(Workload& workload);
+  // True if the workload is postponed or held, or waits for the end of its
+  // back-off.
+  bool IsDelayed(const std::string& id) const {
+    return delays_.contains(id) || IsHeld(id);
+  }
+  bool IsHeld(const std::string& id) const { return held_.contains(id); }
   // Does nothing while a launch or a move is pending.
   void ForgetUnusedDestinations(Workload& workload);
 
@@ -43,6 +50,7 @@ class LaunchQueue {
   Context& context_;
   Launcher& launcher_;
   std::map<std::string, io::Timer> delays_;  // By workload.
+  std::set<std::string> held_;
 };
 
 }  // namespace quorate::marathon

@@ -18,6 +18,7 @@
 #include "core/marathon/engine/instances/service_watch.h"
 #include "core/marathon/engine/instances/summary.h"
 #include "core/marathon/engine/rules/agent_coverage.h"
+#include "core/marathon/engine/rules/start_order.h"
 #include "core/marathon/http/views/deployments.h"
 #include "core/marathon/http/views/offers.h"
 #include "core/marathon/http/views/tasks.h"
@@ -223,6 +224,14 @@ void PutDefinitionFacts(const RunSpec& spec, answers::AppSummary& out) {
   out.set_mem(resources.mem);
 }
 
+// Whether only an evaluation changes the workload's summary. That of any other
+// also follows offers, probes and clocks.
+bool IsResting(const State& state, const Workload& workload) {
+  if (workload.queue || workload.canary) return false;
+  return workload.deploying ? !UnstartedDependency(state, workload).empty()
+                            : !workload.service_record.unproven;
+}
+
 }  // namespace
 
 void WriteSummary(const Engine& engine, const std::string& floating_ip,
@@ -270,11 +279,31 @@ void WriteSummary(const Engine& engine, const std::string& floating_ip,
   }
 }
 
-answers::DeploymentProgress DescribeProgress(const Engine& engine,
-                                             const std::string& floating_ip,
-                                             const Deployment& deployment,
-                                             io::Instant now,
-                                             const WarningsById& warnings) {
+std::vector<const Action*> ActionsToShow(const Engine& engine,
+                                         const Deployment& deployment,
+                                         std::optional<io::WallTime> since) {
+  const std::vector<Step>& steps = deployment.plan->steps;
+  std::vector<const Action*> actions;
+  // A service of an earlier step may hold the deployment by its closed ports.
+  for (size_t i = 0; i <= deployment.step && i < steps.size(); ++i) {
+    for (const Action& action : steps[i]) {
+      const Workload* workload = engine.state().FindWorkload(action.id);
+      if (workload == nullptr || (workload->evaluated_at < since &&
+                                  IsResting(engine.state(), *workload)))
+        continue;
+      if (i == deployment.step ||
+          (action.type != Action::Type::kStart &&
+           !engine.services().FaultOf(*workload).empty()))
+        actions.push_back(&action);
+    }
+  }
+  return actions;
+}
+
+answers::DeploymentProgress DescribeProgress(
+    const Engine& engine, const std::string& floating_ip,
+    const Deployment& deployment, const std::vector<const Action*>& actions,
+    io::Instant now, const WarningsById& warnings) {
   const DeploymentPlan& plan = *deployment.plan;
   answers::DeploymentProgress out;
   out.set_id(plan.id);
@@ -284,20 +313,11 @@ answers::DeploymentProgress DescribeProgress(const Engine& engine,
   out.set_verify(plan.verify);
   out.set_current_step(deployment.step + 1);
   out.set_total_steps(plan.steps.size());
-  // A service of an earlier step may hold the deployment by its closed ports.
-  for (size_t i = 0; i <= deployment.step && i < plan.steps.size(); ++i) {
-    for (const Action& action : plan.steps[i]) {
-      const Workload* workload = engine.state().FindWorkload(action.id);
-      if (workload != nullptr &&
-          (i == deployment.step ||
-           (action.type != Action::Type::kStart &&
-            !engine.services().FaultOf(*workload).empty()))) {
-        answers::DeploymentAction& item = *out.add_actions();
-        item.set_action(std::string(action.Name()));
-        WriteSummary(engine, floating_ip, *workload, now, warnings,
-                     *item.mutable_app());
-      }
-    }
+  for (const Action* action : actions) {
+    answers::DeploymentAction& item = *out.add_actions();
+    item.set_action(std::string(action->Name()));
+    WriteSummary(engine, floating_ip, *engine.state().FindWorkload(action->id),
+                 now, warnings, *item.mutable_app());
   }
   return out;
 }

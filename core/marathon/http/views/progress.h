@@ -4,7 +4,9 @@
 #ifndef QUORATE_CORE_MARATHON_HTTP_VIEWS_PROGRESS_H_
 #define QUORATE_CORE_MARATHON_HTTP_VIEWS_PROGRESS_H_
 
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/http/views/warnings.h"
@@ -23,11 +25,16 @@ void WriteSummary(const Engine& engine, const std::string& floating_ip,
                   const Workload& workload, io::Instant now,
                   const WarningsById& warnings, answers::AppSummary& out);
 
-answers::DeploymentProgress DescribeProgress(const Engine& engine,
-                                             const std::string& floating_ip,
-                                             const Deployment& deployment,
-                                             io::Instant now,
-                                             const WarningsById& warnings);
+// The actions that the deployment waits for. With `since`, it leaves out those
+// that have finished or await a dependency, and have not changed from then on.
+std::vector<const Action*> ActionsToShow(const Engine& engine,
+                                         const Deployment& deployment,
+                                         std::optional<io::WallTime> since);
+
+answers::DeploymentProgress DescribeProgress(
+    const Engine& engine, const std::string& floating_ip,
+    const Deployment& deployment, const std::vector<const Action*>& actions,
+    io::Instant now, const WarningsById& warnings);
 
 answers::DeploymentProgress DescribeOutcome(const DeploymentOutcome& outcome);
 
