@@ -39,6 +39,21 @@ TEST(ScheduleTest, JobRunsAtEachDueTimeAndIsDisabledAfterTheLast) {
   EXPECT_EQ(e.outbox.notifications.at(0).event, "disabled");
 }
 
+TEST(JobTableTest, RemovingOneParentLeavesTheLinksToTheOthers) {
+  JobDefinition child;
+  child.set_name("child");
+  for (int i = 1000; i < 2000; ++i) child.add_parents(absl::StrCat("p", i));
+  JobTable table;
+  table.Define(child);
+  EXPECT_EQ(table.link_changes(), 1000);
+  child.mutable_parents()->DeleteSubrange(500, 1);
+  table.Define(child);
+  EXPECT_EQ(table.link_changes(), 1001);
+  EXPECT_TRUE(table.ChildrenOf("p1500").empty());
+  EXPECT_TRUE(table.ChildrenOf("p1499").contains("child"));
+  EXPECT_TRUE(table.ChildrenOf("p1501").contains("child"));
+}
+
 TEST(ScheduleTest, PeriodBelowASecondRunsOnceASecond) {
   TestEngine e;
   e.Post("{'name':'a','schedule':'R//PT0.25S'}");

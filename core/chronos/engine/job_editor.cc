@@ -145,12 +145,13 @@ void JobEditor::Bequeath(const Job& job, Job& child, Millis now) {
   const bool loses_run =
       child.definition.parents_size() == 1 && !job.open_runs.empty();
   JobDefinition definition = child.definition;
-  std::set<std::string> parents(definition.parents().begin(),
-                                definition.parents().end());
-  parents.erase(job.name());
-  parents.insert(job.definition.parents().begin(),
-                 job.definition.parents().end());
-  definition.mutable_parents()->Assign(parents.begin(), parents.end());
+  auto& parents = *definition.mutable_parents();
+  parents.erase(std::find(parents.begin(), parents.end(), job.name()));
+  if (!job.definition.parents().empty()) {
+    parents.MergeFrom(job.definition.parents());
+    std::sort(parents.begin(), parents.end());
+    parents.erase(std::unique(parents.begin(), parents.end()), parents.end());
+  }
   if (parents.empty()) {
     CopySchedule(job.definition, definition);
     definition.set_time_zone(job.definition.time_zone());

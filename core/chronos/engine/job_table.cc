@@ -2,6 +2,9 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
+#include <iterator>
+
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/chronos/job/older_records.h"
@@ -145,14 +148,11 @@ const Agenda& JobTable::agenda() {
 
 Job& JobTable::Define(JobDefinition definition) {
   Job& job = jobs_[definition.name()];
-  Unlink(job);
+  Relink(job, definition);
   job.definition = std::move(definition);
   const absl::Status compiled = job.Compile();
   CHECK(compiled.ok()) << compiled;
   Measure(job);
-  for (const std::string& parent : job.definition.parents()) {
-    children_[parent].insert(job.name());
-  }
   changes_.Put(kJobPrefix + job.name(), job.definition.SerializeAsString());
   SaveState(job);
   FindOrphanOf(job.name());
@@ -165,19 +165,29 @@ void JobTable::Measure(Job& job) {
   bytes_ += job.bytes;
 }
 
-void JobTable::Unlink(const Job& job) {
-  for (const std::string& parent : job.definition.parents()) {
-    std::set<std::string>& siblings = children_.at(parent);
+// The lists are sorted, so a change of one parent leaves both ends equal.
+void JobTable::Relink(const Job& job, const JobDefinition& next) {
+  const auto& before = job.definition.parents();
+  const auto& after = next.parents();
+  auto [gone, added] =
+      std::mismatch(before.begin(), before.end(), after.begin(), after.end());
+  const auto [gone_end, added_end] =
+      std::mismatch(before.rbegin(), std::make_reverse_iterator(gone),
+                    after.rbegin(), std::make_reverse_iterator(added));
+  for (; gone != gone_end.base(); ++gone, ++link_changes_) {
+    std::set<std::string>& siblings = children_.at(*gone);
     siblings.erase(job.name());
-    if (siblings.empty()) children_.erase(parent);
+    if (siblings.empty()) children_.erase(*gone);
   }
+  for (; added != added_end.base(); ++added, ++link_changes_)
+    children_[*added].insert(next.name());
 }
 
 void JobTable::Erase(Job& job) {
   const std::string name = job.name();
   CHECK(!children_.contains(name)) << name;
   bytes_ -= job.bytes;
-  Unlink(job);
+  Relink(job, JobDefinition());
   for (const auto* runs : {&job.open_runs, &job.history}) {
     for (const auto& [number, run] : *runs) {
       unsaved_runs_.erase({name, number});

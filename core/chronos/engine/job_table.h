@@ -45,6 +45,8 @@ class JobTable {
   const Job* Find(const std::string& name) const;
   // The jobs that have `name` as a parent.
   const std::set<std::string>& ChildrenOf(const std::string& name) const;
+  // How many links to a parent Define and Erase have added or removed.
+  uint64_t link_changes() const { return link_changes_; }
   // Up to date with all Save calls so far.
   const Agenda& agenda();
   // `role_of` gets the name of a job without a role, whenever the job changes.
@@ -88,12 +90,14 @@ class JobTable {
                        const std::string& definition);
   absl::Status LoadFormerRuns(const store::State& state);
   void FindOrphanOf(const std::string& name);
-  void Unlink(const Job& job);
+  // Moves `job` in `children_` from its present parents to those of `next`.
+  void Relink(const Job& job, const JobDefinition& next);
   void Measure(Job& job);
 
   std::map<std::string, Job> jobs_;
   size_t bytes_ = 0;
   std::map<std::string, std::set<std::string>> children_;
+  uint64_t link_changes_ = 0;
   std::map<std::string, std::string> orphans_;
   // By task ID. Release 3.5 has stored none for its orphans.
   std::map<std::string, FormerRun> former_runs_;

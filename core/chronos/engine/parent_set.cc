@@ -41,8 +41,10 @@ SetVerdict AddToSet(const ParentOutcome& outcome, int parent_count,
 }
 
 bool KeepCurrentParents(const JobDefinition& job, ParentSet& set) {
+  // The reader of jobs sorts their parents.
   const auto is_former = [&](const std::string& name) {
-    return !Contains(job.parents(), name);
+    return !std::binary_search(job.parents().begin(), job.parents().end(),
+                               name);
   };
   EraseIf(*set.mutable_succeeded(), is_former);
   EraseIf(*set.mutable_failed(), is_former);
