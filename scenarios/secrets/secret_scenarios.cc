@@ -188,6 +188,29 @@ SCENARIO(Secrets, AReplacedValueIsKeptUntilItIsPurged) {
   EXPECT_SOON(!seen.empty() && seen.back() == "first", 5min);
 }
 
+SCENARIO(Secrets, ASeriesOfChangesSharesItsScansAndKeepsTheLimits) {
+  ProtectedCluster c(world);
+  const auto put = [&](int number, const std::string& value) {
+    return c
+        .AskLeader(PasswordOf("admin"),
+                   {"PUT", absl::StrCat("/secrets/shop/", number), value})
+        .status;
+  };
+  const io::Instant began = world.now();
+  for (const char* value : {"first", "second", "third"}) {
+    for (int i = 0; i < 1000; ++i) EXPECT_NOW(put(i, value) == 200);
+    EXPECT_NOW(put(1000, value) == 409);
+  }
+  world.RunFor(5s);
+  const double scans =
+      c.Insist({"GET", "/metrics/snapshot"})["master/secret_scans"].AsDouble();
+  EXPECT_NOW(scans >= 3);
+  EXPECT_NOW(scans <= 20 + 2 * ((world.now() - began) / 1s));
+  EXPECT_NOW(
+      c.Insist({"GET", "/secrets?deleted=true"})["deleted"].items().size() ==
+      1000);
+}
+
 SCENARIO(Security, AnAnsweredChangeIsInTheAuditLog) {
   ProtectedCluster c(world);
   for (sim::MasterNode* master : c.cluster.masters()) {

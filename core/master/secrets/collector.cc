@@ -1,6 +1,5 @@
 #include "core/master/secrets/collector.h"
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -39,12 +38,8 @@ bool SecretCollector::IsCandidate(
 }
 
 void SecretCollector::Wake() {
-  if (is_woken_) return;
-  is_woken_ = std::ranges::any_of(
-      context_.registry->state().secrets(),
-      [this](const auto& each) { return IsCandidate(each.second); });
-  if (is_woken_)
-    timer_ = context_.clock().RunAfter(kCollectionDelay, [this] { Ask(); });
+  if (std::exchange(is_woken_, true)) return;
+  timer_ = context_.clock().RunAfter(kCollectionDelay, [this] { Ask(); });
 }
 
 void SecretCollector::Ask() {
@@ -85,8 +80,13 @@ void SecretCollector::Decide(const Searches& searches) {
                                       name);
   }
   int collected = 0;
+  // Each answer reads all secrets, and holds for a scope until a deletion.
+  std::map<std::string, bool> crowded;
   for (const auto& [stem, by_age] : stems) {
-    const bool is_crowded = by_age.size() > 1 && store_.is_crowded(stem);
+    const std::string scope = stem.substr(0, stem.find('/'));
+    if (by_age.size() > 1 && !crowded.contains(scope))
+      crowded[scope] = store_.is_crowded(stem);
+    const bool is_crowded = by_age.size() > 1 && crowded.at(scope);
     size_t later = by_age.size();
     for (const auto& [updated, name] : by_age) {
       const problems::SecretSearch& search = searches.at(name);
@@ -97,6 +97,7 @@ void SecretCollector::Decide(const Searches& searches) {
           (search.need == problems::SecretNeed::kOldVersion && !is_crowded))
         continue;
       store_.collect(name);
+      crowded.clear();
       if (++collected == kMaxCollectedAtOnce) return;
       break;
     }

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <ranges>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -20,6 +21,7 @@
 #include "core/master/secrets/rekey.h"
 #include "core/master/state/events.h"
 #include "core/protocol/client/causes.h"
+#include "core/protocol/client/codes.h"
 #include "core/security/auth/secret_name.h"
 #include "core/security/auth/security.h"
 #include "io/status_macros.h"
@@ -34,6 +36,19 @@ using http::Response;
 // A new leader waits this long too, since its registry may be from a backup.
 constexpr io::Duration kPruneInterval = std::chrono::hours(1);
 constexpr int kMaxPrunedAtOnce = 500;
+// Pruning reads all secrets, so it waits for this time or this amount.
+constexpr io::Duration kPruneDelay = std::chrono::seconds(1);
+constexpr SecretRoutes::Amount kMaxUnpruned = {250, 1 << 20};
+// Webhooks and registry logins add a few secrets that a tally does not see.
+constexpr io::Duration kTallyLifetime = std::chrono::seconds(1);
+
+// The entries whose names begin with `prefix`, which ends in a space or a dot.
+auto SecretsWithPrefix(const Context& context, std::string prefix) {
+  const auto& secrets = context.registry->state().secrets();
+  const auto first = secrets.lower_bound(prefix);
+  ++prefix.back();
+  return std::ranges::subrange(first, secrets.lower_bound(prefix));
+}
 
 std::string UpdaterOf(const Request& request) {
   return request.principal.value_or("anonymous");
@@ -74,6 +89,34 @@ std::string NameInPath(const Request& request) {
              : request.path.substr(route + kRoute.size());
 }
 
+std::string StampOfSecret(const Keyring::Secret& secret) {
+  return absl::StrCat(secret.updated().nanoseconds());
+}
+
+// With ifVersion, a change is only for the value that its user has seen listed.
+absl::Status CheckSecretStamp(
+    const Context& context, const Request& request,
+    const std::map<std::string, Keyring::Secret>& pending) {
+  const auto named = request.query.find("ifVersion");
+  if (named == request.query.end()) return absl::OkStatus();
+  const std::string name = NameInPath(request);
+  const auto& stored = context.registry->state().secrets();
+  const Keyring::Secret* secret = pending.contains(name)  ? &pending.at(name)
+                                  : stored.contains(name) ? &stored.at(name)
+                                                          : nullptr;
+  const std::string stamp = secret != nullptr ? StampOfSecret(*secret) : "none";
+  if (stamp == named->second) return absl::OkStatus();
+  const std::string change =
+      secret == nullptr
+          ? "it has been deleted"
+          : absl::StrCat(absl::StripSuffix(secret->updater(), kAutomaticMark),
+                         " has stored a value at ",
+                         TimeText(secret->updated()));
+  return client::WithCodes(absl::FailedPreconditionError(absl::StrCat(
+                               name, " has changed meanwhile: ", change)),
+                           {"stale", "version=" + stamp});
+}
+
 // Checks the name, and the caller's right to change it.
 auth::Refusal AuthorizeChange(Context& context, const Request& request,
                               const char* action, const std::string& name,
@@ -104,6 +147,8 @@ absl::Status CheckWithin(SecretRoutes::Amount used, SecretRoutes::Amount limit,
 
 SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
     : context_(context),
+      scans_(context.metrics.AddCounter(
+          "master/secret_scans", "Passes over all secrets to check limits.")),
       collector_(context,
                  {.find_users =
                       [this](const std::string& name, auto done) {
@@ -154,7 +199,8 @@ SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
 }
 
 void SecretRoutes::Start() {
-  collector_.Wake();
+  tally_.reset();
+  if (!context_.registry->state().secrets().empty()) collector_.Wake();
   prune_ = context_.clock().RunAfter(kPruneInterval, [this] {
     Prune();
     Start();
@@ -169,37 +215,65 @@ size_t SecretRoutes::CountUnreadable() const {
       });
 }
 
+void SecretRoutes::Tally::Add(const Keyring::Secret& secret, Amount amount) {
+  const std::string& name = secret.name();
+  for (std::string scope : {std::string(), name.substr(0, name.find('/'))}) {
+    Amount& sum = used[{MayBeLeftover(secret), std::move(scope)}];
+    sum = {sum.secrets + amount.secrets, sum.bytes + amount.bytes};
+  }
+}
+
+absl::Status SecretRoutes::Tally::CheckLimitsOf(const Keyring::Secret& secret) {
+  const std::string team = secret.name().substr(0, secret.name().find('/'));
+  const bool kind = MayBeLeftover(secret);
+  RETURN_IF_ERROR(
+      CheckWithin(used[{kind, team}], kTeamLimit, "The scope '" + team + "'"));
+  return CheckWithin(used[{kind, ""}], kClusterLimit, "A cluster");
+}
+
 // A master with the wrong key file must not add secrets that the other masters
 // cannot read.
-absl::Status SecretRoutes::CheckStorable(const Keyring::Secret& added,
-                                         size_t bytes) const {
+absl::StatusOr<SecretRoutes::Tally> SecretRoutes::CountAllBut(
+    const std::string& name) {
+  ++scans_;
+  Tally tally{.counted_at = context_.clock().Now()};
+  for (const auto& [other, size] : pending_) {
+    if (IsDeletedSecret(other)) continue;
+    tally.Add(latest_pending_.at(other), {1, size});
+  }
+  for (const auto& [other, secret] : context_.registry->state().secrets()) {
+    if (IsDeletedSecret(other)) continue;
+    if (tally.key_ids.insert(secret.key_id()).second)
+      RETURN_IF_ERROR(context_.keyring->CheckReadable(secret));
+    if (other != name) tally.Add(secret, {1, ValueBytes(secret)});
+  }
+  return tally;
+}
+
+// Only an exact count refuses a value.
+absl::Status SecretRoutes::Admit(const Keyring::Secret& added, size_t bytes,
+                                 const Keyring::Secret* old) {
   if (bytes == 0) return absl::InvalidArgumentError("The value is empty");
   if (bytes > auth::kMaxStoredSecretBytes) {
     return absl::OutOfRangeError(absl::StrCat(
         "A secret may have ", auth::kMaxStoredSecretBytes >> 10, " KiB"));
   }
-  const std::string& name = added.name();
-  const std::string team = name.substr(0, name.find('/'));
-  Amount all, own;
-  const auto count = [&](const Keyring::Secret& other, size_t size) {
-    if (MayBeLeftover(other) != MayBeLeftover(added)) return;
-    all = {all.secrets + 1, all.bytes + size};
-    if (auth::ScopeIncludes(team, other.name())) {
-      own = {own.secrets + 1, own.bytes + size};
-    }
-  };
-  count(added, bytes);
-  for (const auto& [other, size] : pending_) {
-    if (!IsDeletedSecret(other)) count(latest_pending_.at(other), size);
+  if (tally_ && context_.clock().Now() < tally_->counted_at + kTallyLifetime &&
+      std::ranges::all_of(tally_->key_ids, [this](const std::string& id) {
+        return context_.keyring->Has(id);
+      })) {
+    tally_->Add(added,
+                old != nullptr && MayBeLeftover(*old) == MayBeLeftover(added)
+                    ? Amount{0, bytes - std::min(bytes, ValueBytes(*old))}
+                    : Amount{1, bytes});
+    if (tally_->CheckLimitsOf(added).ok()) return absl::OkStatus();
   }
-  for (const auto& [other, secret] : context_.registry->state().secrets()) {
-    if (IsDeletedSecret(other)) continue;
-    RETURN_IF_ERROR(context_.keyring->CheckReadable(secret));
-    if (other == name) continue;
-    count(secret, ValueBytes(secret));
-  }
-  RETURN_IF_ERROR(CheckWithin(own, kTeamLimit, "The scope '" + team + "'"));
-  return CheckWithin(all, kClusterLimit, "A cluster");
+  tally_.reset();
+  ASSIGN_OR_RETURN(Tally exact, CountAllBut(added.name()));
+  exact.Add(added, {1, bytes});
+  RETURN_IF_ERROR(exact.CheckLimitsOf(added));
+  tally_ = std::move(exact);
+  return absl::OkStatus();
 }
 
 void SecretRoutes::Set(const Request& request, Responder responder) {
@@ -224,7 +298,7 @@ void SecretRoutes::Name(const Request& request, Responder responder) {
   std::string name =
       absl::StrCat(stem, ".", absl::BytesToHexString(hash->substr(0, 4)));
   int64_t latest = -1;
-  for (const auto& [other, secret] : context_.registry->state().secrets()) {
+  for (const auto& [other, secret] : SecretsWithPrefix(context_, stem + ".")) {
     if (other.size() != name.size() || StemOfSecret(other) != stem ||
         IsDeletedSecret(other) || secret.updated().nanoseconds() <= latest ||
         !(IsAutomaticSecret(secret) || MayBeLeftover(secret)) ||
@@ -240,6 +314,9 @@ void SecretRoutes::Name(const Request& request, Responder responder) {
 
 void SecretRoutes::Store(const std::string& name, const std::string& value,
                          const Request& request, Responder responder) {
+  const absl::Status fresh =
+      CheckSecretStamp(context_, request, latest_pending_);
+  if (!fresh.ok()) return responder.Send(ErrorResponse(fresh));
   registry::Operation operation;
   Keyring::Secret& secret = *operation.mutable_put_secret()->mutable_secret();
   secret.set_name(name);
@@ -253,7 +330,7 @@ void SecretRoutes::Store(const std::string& name, const std::string& value,
   if (HasTrueParameter(request, "automatic") &&
       (old == nullptr || IsAutomaticSecret(*old)))
     secret.mutable_updater()->append(kAutomaticMark);
-  absl::Status status = CheckStorable(secret, value.size());
+  absl::Status status = Admit(secret, value.size(), old);
   if (status.ok()) {
     status =
         context_.keyring->Seal(value, context_.environment.random(), secret);
@@ -318,6 +395,9 @@ void SecretRoutes::DeleteNow(const Request& request, Responder responder) {
     return responder.Send(
         Response::Text(400, "'purge' must be true, kept or absent"));
   }
+  const absl::Status fresh =
+      CheckSecretStamp(context_, request, latest_pending_);
+  if (!fresh.ok()) return responder.Send(ErrorResponse(fresh));
   std::list<std::string> names;
   if (purges) {
     for (const auto& [version, kept] : KeptValuesOf(name))
@@ -439,7 +519,7 @@ std::map<int64_t, std::string> SecretRoutes::KeptValuesOf(
     if (entry.first.starts_with(prefix))
       kept[VersionOfKept(entry.first)] = entry.first;
   };
-  std::ranges::for_each(context_.registry->state().secrets(), add);
+  std::ranges::for_each(SecretsWithPrefix(context_, name + " "), add);
   std::ranges::for_each(pending_, add);
   return kept;
 }
@@ -464,9 +544,10 @@ absl::StatusOr<int64_t> SecretRoutes::Keep(
   context_.registry->Apply(
       std::move(operation),
       [this, pending, done = std::move(done)](const absl::Status& outcome) {
+        const auto [kept, bytes] = *pending;
         pending_.erase(pending);
         done(outcome);
-        if (outcome.ok()) Prune();
+        if (outcome.ok()) OnKept(NameBeforeDeletion(kept), bytes);
       });
   return version;
 }
@@ -488,7 +569,30 @@ void SecretRoutes::Destroy(std::list<std::string> names, Responder responder) {
       });
 }
 
+void SecretRoutes::OnKept(const std::string& name, size_t bytes) {
+  unpruned_ = {unpruned_.secrets + 1, unpruned_.bytes + bytes};
+  if (!CheckWithin(unpruned_, kMaxUnpruned, "").ok()) return Prune();
+  if (unpruned_.secrets == 1)
+    prune_soon_ = context_.clock().RunAfter(kPruneDelay, [this] { Prune(); });
+  const auto values = KeptValuesOf(name);
+  for (const auto& [version, kept] : values) {
+    if (version + kKeptValuesOfOneSecret <= values.rbegin()->first &&
+        !IsPending(kept))
+      DestroyKept(kept);
+  }
+}
+
+// The next pass repeats an operation that fails.
+void SecretRoutes::DestroyKept(const std::string& stored_name) {
+  registry::Operation operation;
+  operation.set_delete_secret(stored_name);
+  context_.registry->Apply(std::move(operation), [](const absl::Status&) {});
+}
+
 void SecretRoutes::Prune() {
+  ++scans_;
+  unpruned_ = {};
+  prune_soon_.Cancel();
   // The users' own values get room first, and then those that expire last.
   std::multimap<std::pair<bool, int64_t>, std::pair<std::string, size_t>,
                 std::greater<>>
@@ -531,10 +635,7 @@ void SecretRoutes::Prune() {
     LOG_IF(WARNING, !is_due)
         << "destroying the deleted secret " << NameBeforeDeletion(name)
         << " early, to make room for later deletions";
-    registry::Operation operation;
-    operation.set_delete_secret(name);
-    // The next pass repeats an operation that fails.
-    context_.registry->Apply(std::move(operation), [](const absl::Status&) {});
+    DestroyKept(name);
   }
 }
 
@@ -585,6 +686,8 @@ void SecretRoutes::List(const Request& request, Responder responder) {
     if (deleted) {
       writer.Key("version").Int(VersionOfKept(name));
       writer.Key("expires").String(TimeText(ExpiryOf(secret)));
+    } else {
+      writer.Key("stamp").String(StampOfSecret(secret));
     }
     if (IsAutomaticSecret(secret)) writer.Key("automatic").Bool(true);
     writer.EndObject();

@@ -9,6 +9,7 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -53,6 +54,18 @@ class SecretRoutes {
       find_users;
 
  private:
+  // An upper bound on the stored and pending values, so that a series of
+  // requests does not read all secrets for each. Deletions do not lower it.
+  struct Tally {
+    io::Instant counted_at;
+    std::set<std::string> key_ids;
+    // By MayBeLeftover, and by the top-level scope or "" for all.
+    std::map<std::pair<bool, std::string>, Amount> used;
+
+    void Add(const registry::Registry::Secret& secret, Amount amount);
+    absl::Status CheckLimitsOf(const registry::Registry::Secret& secret);
+  };
+
   void Set(const http::Request& request, http::Responder responder);
   void Name(const http::Request& request, http::Responder responder);
   void List(const http::Request& request, http::Responder responder);
@@ -62,8 +75,11 @@ class SecretRoutes {
   void ListUsers(const http::Request& request, http::Responder responder);
   void Restore(const http::Request& request, http::Responder responder);
   void Rekey(const http::Request& request, http::Responder responder);
-  absl::Status CheckStorable(const registry::Registry::Secret& added,
-                             size_t bytes) const;
+  // Checks the limits, and counts the value. `old` is the one that it replaces,
+  // or null.
+  absl::Status Admit(const registry::Registry::Secret& added, size_t bytes,
+                     const registry::Registry::Secret* old);
+  absl::StatusOr<Tally> CountAllBut(const std::string& name);
   bool IsPending(const std::string& name) const;
   // The stored names of the kept values of `name`, by their versions.
   std::map<int64_t, std::string> KeptValuesOf(const std::string& name) const;
@@ -87,6 +103,10 @@ class SecretRoutes {
   void Collect(const std::string& name);
   // Destroys the deleted secrets that have expired or exceed a limit.
   void Prune();
+  // Destroys the surplus values of `name` at once, and has the others pruned
+  // soon. `bytes` is the size of its latest kept value.
+  void OnKept(const std::string& name, size_t bytes);
+  void DestroyKept(const std::string& stored_name);
 
   Context& context_;
   SecretWatchers watchers_{context_};
@@ -94,6 +114,10 @@ class SecretRoutes {
   std::list<std::pair<std::string, size_t>> pending_;
   // The last pending value for each name, unless it is a kept one.
   std::map<std::string, registry::Registry::Secret> latest_pending_;
+  metrics::Counter& scans_;
+  std::optional<Tally> tally_;
+  Amount unpruned_;  // Kept since the last Prune.
+  io::Timer prune_soon_;
   io::Timer prune_;
   std::set<std::string> collecting_;
   SecretCollector collector_;
