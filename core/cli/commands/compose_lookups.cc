@@ -107,19 +107,25 @@ std::set<std::string> TryDefinition(Session& session, const json::Value& app) {
           .status());
 }
 
-// No value unless `spec` follows its tag, and that has moved.
+// No value unless `spec` follows its tag, and that has moved. `known` has the
+// earlier answers, by the image and the constraints that choose the agents.
 std::optional<marathon::ResolvedImage> NewerImageOf(
-    Session& session, const std::string& group, const marathon::RunSpec& spec) {
+    Session& session, const std::string& group, const marathon::RunSpec& spec,
+    std::map<std::string, answers::Lookup>& known) {
   const auto running = marathon::ResolvedImageOf(spec);
   if (!running || !marathon::UpgradePolicyOf(spec).restart_pulls)
     return std::nullopt;
   compose::App question(spec.id);
   question.image() = {running->name, /*force_pull=*/true};
   question.task.constraints = spec.constraints;
-  const answers::Lookup result =
-      AwaitLookup(session, "/v2/quorate/images" + group,
-                  {{running->name, session.Check(question.ToJson())}})
-          .front();
+  const json::Value app = session.Check(question.ToJson());
+  const auto [entry, is_new] = known.try_emplace(
+      absl::StrCat(running->name, " ", json::ToText(app["constraints"])));
+  answers::Lookup& result = entry->second;
+  if (is_new)
+    result = AwaitLookup(session, "/v2/quorate/images" + group,
+                         {{running->name, app}})
+                 .front();
   auto image = marathon::DecodeResolvedImage(result.label());
   if (!image || image->digest.empty()) {
     session.Progress(Printable(
@@ -196,26 +202,35 @@ bool IsRefusedImage(Session& session, const std::string& group,
 }
 
 void CheckImagesOfJobs(Session& session, std::vector<Definition>& definitions) {
+  // Only a refusal holds for just one group, whose team may lack a login.
+  std::set<std::string> settled;
+  std::map<std::pair<std::string, std::string>, answers::Lookup> by_group;
   for (Definition& job : definitions) {
     const std::string name(job.value["container"]["image"].AsString());
     if (job.kind != Definition::Kind::kJob || name.empty() ||
-        session.FindMarathon() == nullptr)
+        settled.contains(name) || session.FindMarathon() == nullptr)
       continue;
     // The beginning of a job's name is that of its team's group.
     const std::string group = "/" + compose::IdSegment(job.name.substr(
                                         0, job.name.find_first_of("-.")));
-    compose::App question(group + "/job");
-    question.image().name = name;
-    const json::Value app = session.Check(question.ToJson());
-    // Jobs need no Marathon, and their user may have no rights there.
-    const answers::Lookup result =
-        AwaitLookup(session, "/v2/quorate/images" + group, {{name, app}},
-                    /*is_optional=*/true)
-            .front();
-    if (result.state() == "refused")
+    const auto [entry, is_new] = by_group.try_emplace({group, name});
+    answers::Lookup& result = entry->second;
+    if (is_new) {
+      compose::App question(group + "/job");
+      question.image().name = name;
+      // Jobs need no Marathon, and their user may have no rights there.
+      result = AwaitLookup(session, "/v2/quorate/images" + group,
+                           {{name, session.Check(question.ToJson())}},
+                           /*is_optional=*/true)
+                   .front();
+    }
+    if (result.state() == "refused") {
       job.ignored.push_back(Printable(absl::StrCat(
           job.name,
           ": its runs will fail for lack of their image: ", result.message())));
+    } else if (result.state() != "unsupported") {
+      settled.insert(name);
+    }
   }
 }
 
@@ -259,8 +274,9 @@ MovedTags FindMovedTags(Session& session, const std::string& group,
     }
   }
   MovedTags moved;
+  std::map<std::string, answers::Lookup> known;
   for (const auto& [spec, app] : services) {
-    const auto image = NewerImageOf(session, group, spec);
+    const auto image = NewerImageOf(session, group, spec, known);
     if (image && migration_images.contains(image->name)) {
       session.Progress(
           Printable(absl::StrCat("warning: ", spec.id,
