@@ -78,6 +78,7 @@ SCENARIO(PastedFiles, AreDeployedOnlyAsTheyWerePlanned) {
       [&] { return !s.stack.instances.Running("/blog/migrate").empty(); },
       1min));
   s.Expect(s.Send("DELETE", kPastedSource), "cannot be discarded");
+  s.Expect(s.Plan(4, s.Field("stamp")), "is being deployed; wait until");
   s.Await("deployed");
   s.Expect(s.Field("variables"), "RELEASE=3");
 }

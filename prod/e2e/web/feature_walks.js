@@ -132,6 +132,25 @@ export const featureWalks = {
     await shoot("name of an existing project");
   },
 
+  /** The project's current version is not the one that was pasted last. */
+  async editReplaced({ file }) {
+    await page.reload();
+    await follow("Edit", header);
+    await see("has replaced the last pasted version");
+    assert.equal(await valueOf("Compose file"), file);
+    assert.equal(await valueOf("Variables"), "");
+    await shoot("edit after a rollback");
+  },
+
+  async pasteWith({ file, variables }) {
+    await visit("new-project");
+    await paste(main, "shop", file, variables);
+    await showPlan();
+    await deployPlan();
+    await deployed();
+    await see("Running", row(/^web/));
+  },
+
   async readVersions({ reader }) {
     await as(reader, "projects/shop?tab=versions&version=1", async (second) => {
       await second.locator("summary").getByText("web").click();
@@ -156,8 +175,9 @@ export const featureWalks = {
     await shoot("pasted file that was rolled back");
   },
 
-  async pasteFailing({ file }) {
+  async pasteFailing({ file, variables }) {
     await visit("projects/shop?edit=true");
+    await fill("Variables", variables);
     await fill("Compose file", file);
     await showPlan();
     await deployPlan();
@@ -180,8 +200,9 @@ export const featureWalks = {
     await seeStatus("Running");
   },
 
-  async refusedPlan({ file, expected }) {
+  async refusedPlan({ file, variables, expected }) {
     await visit("projects/shop?edit=true");
+    await fill("Variables", variables);
     await fill("Compose file", file);
     await press("Show the plan");
     await see("Failed", card("Plan"));
@@ -276,6 +297,20 @@ export const featureWalks = {
     await press("Move", dialog);
     await see("it has been moved or restored", dialog);
     await press("Cancel", dialog);
+  },
+
+  async openSchedule() {
+    await press("Schedule");
+    await fill("Hours between backups", "12");
+  },
+
+  /** Another user has scheduled the backups since the dialog was opened. */
+  async scheduleIsStale() {
+    await press("Schedule", dialog);
+    await see("every 21600 seconds, and keeps 30 backups", dialog);
+    await press("Schedule anyway", dialog);
+    await see(/Every 12/, card("Backups"));
+    await card("Backups").getByText("30", { exact }).waitFor();
   },
 
   async backupFails() {

@@ -1,6 +1,7 @@
 """The pages of the cluster and of Mesos, with refusals, rights and failures."""
 
 import signal
+import socket
 import unittest
 
 from prod.e2e.harness.harness import HOST, await_true
@@ -33,6 +34,63 @@ class MasterTest(fixture.TeamsTest):
         self.cluster.frameworks[0].stop(0)
         self.walk("deleteSecretAnyway", secret="pay/key",
                   cause="marathon does not answer")
+
+    def test_a_stale_quota_is_refused_and_keeps_the_later_limit(self) -> None:
+        def limit(**amounts: int) -> None:
+            limits = {name: {"value": each} for name, each in amounts.items()}
+            self.ask("POST", "/api/v1", {
+                "type": "UPDATE_QUOTA", "update_quota": {
+                    "quota_configs": [{"role": "batch", "limits": limits}]}})
+
+        limit(cpus=1, mem=100)
+        self.addCleanup(limit)
+        self.enter("admin")
+        self.walk("openDialog", path="roles", table="Roles", row="batch",
+                  button="Quota", inputs={"CPUs limit": "2"})
+        limit(cpus=1, mem=200)
+        self.walk("isRefused", verb="Save",
+                  text="changed meanwhile: cpus limit 1, mem limit 200")
+        self.walk("closeWith", verb="Save anyway")
+        roles = {each["name"]: each
+                 for each in self.ask("GET", "/roles")["roles"]}
+        self.assertEqual(roles["batch"]["quota"]["limit"],
+                         {"cpus": 2, "mem": 200})
+
+    def test_a_stale_change_of_a_secret_is_refused(self) -> None:
+        path = "/secrets/shop/stale"
+        self.ask("PUT", path, b"first")
+        self.enter("admin")
+        for button, verb, inputs in (("Replace", "Store", {"Value": "mine"}),
+                                     ("Delete", "Delete", {})):
+            self.walk("openDialog", path="secrets", table="Secrets",
+                      row="shop/stale", button=button, inputs=inputs)
+            self.ask("PUT", path, b"theirs")
+            self.walk("isRefused", verb=verb,
+                      text="has changed meanwhile: admin has stored")
+            self.walk("closeWith", verb=verb + " anyway")
+        self.assertEqual(self.request("DELETE", path).status, 404)
+
+    def test_turning_on_https_does_not_replace_later_settings(self) -> None:
+        path = "/ui/marathon/v2/quorate/acme"
+        silent = self.enterContext(socket.create_server((HOST, 0)))
+        server = f"https://{HOST}:{silent.getsockname()[1]}"
+        theirs = server + "/theirs"
+        self.enter("admin")
+        self.walk("openDialog", path="certificates", button="Turn on", inputs={
+            "ACME server": server + "/mine", "Contact": "a@example.com"})
+        self.ask("PUT", path, {"server": theirs, "email": "b@example.com"})
+        self.addCleanup(self.ask, "DELETE", path)
+        self.walk("isRefused", verb="Turn on",
+                  text="it is on, with certificates from " + theirs)
+        self.walk("closeWith", verb="Cancel")
+        self.walk("seeText", text="Certificates come from " + theirs)
+        self.walk("openDialog", path="certificates", button="Turn off")
+        self.walk("closeWith", verb="Turn off")
+
+    def test_a_reader_sees_no_values_in_the_versions_of_an_app(self) -> None:
+        self.enter("shop-reader")
+        self.walk("seeText", path="apps/shop/web?tab=versions",
+                  text="The values need the right to deploy")
 
     def test_a_member_sees_the_output_and_roles_of_only_the_team(self) -> None:
         self.enter("shop-member")

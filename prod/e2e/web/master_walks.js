@@ -102,6 +102,24 @@ export const masterWalks = {
     await current.waitFor({ state: "detached" });
   },
 
+  async openDialog({ path, table, row: name, button, inputs = {} }) {
+    await visit(path);
+    const rows = main.getByRole("table", { name: table, exact: true });
+    await press(button, name ? rows.getByRole("row", { name }) : main);
+    for (const [label, text] of Object.entries(inputs)) await fill(label, text);
+  },
+
+  async isRefused({ verb, text }) {
+    await press(verb, dialog);
+    await see(text, dialog);
+    await shoot(`refused ${verb}`);
+  },
+
+  async closeWith({ verb }) {
+    await press(verb, dialog);
+    await dialog.waitFor({ state: "detached" });
+  },
+
   async ownOutputAndRoles() {
     await visit("tasks");
     await row("/shop/web").first().waitFor();

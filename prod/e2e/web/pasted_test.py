@@ -45,7 +45,7 @@ class PastedTest(demo_fixture.OnDemo):
         self.walk("readVersions", reader=self.add_user("rea", "read"))
         self.walk("discardWhileDeploying", file=NEVER_HEALTHY)
 
-        self.walk("pasteFailing", file=CRASHING)
+        self.walk("pasteFailing", file=CRASHING, variables=VARIABLES)
         (self.home / "shop").mkdir()
         (self.home / "shop/compose.yaml").write_text(FILE)
         (self.home / "shop/.env").write_text(VARIABLES)
@@ -53,10 +53,19 @@ class PastedTest(demo_fixture.OnDemo):
         self.walk("failureIsForgotten")
 
         self.walk("refusedPlan", file=FILE.replace("${IMAGE}", "${IMAGE}-no"),
-                  expected="busybox-no")
+                  variables=VARIABLES, expected="busybox-no")
         self.walk("refusedPlan", file=FILE.replace("data: {", "other: {")
-                  .replace("[data:", "[other:"), expected="“Use new volumes”")
+                  .replace("[data:", "[other:"), variables=VARIABLES,
+                  expected="“Use new volumes”")
         self.walk("useNewVolumes")
+
+    def test_edit_does_not_bring_back_variables_that_were_rolled_back(self):
+        self.open_demo()
+        for word in "one", "two":
+            self.walk("pasteWith", file=FILE,
+                      variables=VARIABLES.replace("hush", word))
+        self.shell("mesos rollback shop")
+        self.walk("editReplaced", file=FILE)
 
     def test_a_stopped_project_and_an_app_with_an_image(self):
         self.open_demo()

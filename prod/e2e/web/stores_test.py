@@ -56,6 +56,13 @@ class StoresTest(demo_fixture.OnDemo):
         self.shell("printf wrong | mesos secret set demo/restic")
         self.walk("backupFails")
 
+    def test_a_stale_schedule_is_refused_and_keeps_the_later_number(self):
+        store = self.enterContext(RestStore(HOST))
+        self.walk("backUpToStore", repository=store.location, keys="")
+        self.walk("openSchedule")
+        self.shell("mesos volume backup demo/visits --every=6h --keep=30")
+        self.walk("scheduleIsStale")
+
     def test_s3(self):
         self.walk("backUpToStore", repository=self.serve_s3(), keys=S3_KEYS)
         self.walk("restoreAsNew")

@@ -246,6 +246,20 @@ http::Response NoSource(const Call& call) {
       404, absl::StrCat(call.id, " follows no repository; see 'mesos follow'"));
 }
 
+// The deployment of a pasted file would outlast its source, which alone has the
+// file's variables.
+absl::Status CheckNoFileDeploys(const Call& call, absl::string_view refusal) {
+  const Sources::Source* source = call.projects.sources.Find(call.id);
+  if (source == nullptr || source->record.has_repository())
+    return absl::OkStatus();
+  const records::Operation* running = call.projects.commits.Running(call.id);
+  if (running == nullptr ||
+      !call.state().deployments.contains(running->deployment()))
+    return absl::OkStatus();
+  return client::Because(client::kTooLateCode,
+                         absl::FailedPreconditionError(refusal));
+}
+
 // Whether the `settings` leave the commit of `earlier` where it is.
 bool KeepsCommit(const Call& call, const SourceRecord& earlier,
                  const SourceRecord& settings) {
@@ -422,6 +436,11 @@ http::Response PutSource(const Call& call) {
   if (!source.ok()) return ErrorResponse(source.status());
   const absl::Status allowed = CheckFollowerAllowed(call, *source);
   if (!allowed.ok()) return ErrorResponse(allowed);
+  const absl::Status idle = CheckNoFileDeploys(
+      call,
+      "Another file of this project is being deployed; wait until that "
+      "deployment ends, or roll it back");
+  if (!idle.ok()) return ErrorResponse(idle);
   if (call.query.Flag("dryRun")) return IdResponse(call.id);
   http::Response started = PutFollower(call, *source);
   if (started.status / 100 != 2) return started;
@@ -477,16 +496,12 @@ http::Response ReportOnSource(const Call& call) {
 }
 
 http::Response DeleteSource(const Call& call) {
-  const Sources::Source* source = call.projects.sources.Find(call.id);
-  if (source == nullptr) return NoSource(call);
-  const records::Operation* running = call.projects.commits.Running(call.id);
-  if (!source->record.has_repository() && running != nullptr &&
-      call.state().deployments.contains(running->deployment()))
-    return ErrorResponse(client::Because(
-        client::kTooLateCode,
-        absl::FailedPreconditionError(
-            "This file is being deployed already, so it cannot be discarded; "
-            "roll that deployment back")));
+  if (call.projects.sources.Find(call.id) == nullptr) return NoSource(call);
+  const absl::Status idle = CheckNoFileDeploys(
+      call,
+      "This file is being deployed already, so it cannot be discarded; roll "
+      "that deployment back");
+  if (!idle.ok()) return ErrorResponse(idle);
   const absl::Status removed = call.projects.sources.Remove(call.id);
   if (!removed.ok()) return ErrorResponse(removed);
   return IdResponse(call.id);

@@ -1,6 +1,7 @@
 #include "core/marathon/projects/routes/stamps.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <ranges>
 #include <utility>
@@ -16,7 +17,12 @@
 #include "core/definitions/spec/one_off.h"
 #include "core/definitions/spec/version.h"
 #include "core/marathon/engine/context/recorder.h"
+#include "core/marathon/ingress/issuer.h"
+#include "core/marathon/ingress/parts.h"
 #include "core/marathon/projects/parts.h"
+#include "core/marathon/volumes/parts.h"
+#include "core/marathon/volumes/repository.h"
+#include "core/marathon/volumes/transfers.h"
 #include "core/protocol/client/codes.h"
 #include "core/protocol/wire/followers.h"
 
@@ -24,6 +30,7 @@ namespace quorate::marathon {
 namespace {
 
 constexpr char kStampOfNothing[] = "none";
+constexpr char kAcmePattern[] = "/v2/quorate/acme";
 constexpr size_t kMaxNamedChanges = 5;
 
 std::vector<RunSpecPtr> StampedSpecs(const Call& call, const std::string& id) {
@@ -85,13 +92,50 @@ std::pair<std::string, std::string> StampAndChangeOfVolume(const Call& call) {
           "it has been moved or restored, and is on " + current->agent->name()};
 }
 
+// The stamp of a schedule is the FNV-1a hash of what its list shows. A client
+// computes it, and so needs to put no repository's password into a URL.
+std::pair<std::string, std::string> StampAndChangeOfSchedule(const Call& call) {
+  const records::BackupSettings& settings =
+      call.volumes.transfers.plans().Of(call.id).settings();
+  const std::string repository = call.caller.MayAll(rights::Right::kAdminister)
+                                     ? settings.repository()
+                                     : "";
+  uint32_t hash = 2166136261;
+  for (const char byte : absl::StrCat(settings.every_seconds(), " ",
+                                      settings.keep(), " ", repository))
+    hash = (hash ^ static_cast<unsigned char>(byte)) * 16777619;
+  const std::string schedule =
+      settings.every_seconds() == 0
+          ? "it has no schedule"
+          : absl::StrCat("it is backed up every ", settings.every_seconds(),
+                         " seconds, and keeps ", settings.keep(), " backups");
+  return {
+      absl::StrCat(hash),
+      absl::StrCat(schedule, repository.empty() ? "" : "; its repository is ",
+                   WithoutPasswords(repository, repository))};
+}
+
+// The stamp of automatic HTTPS is the server that the certificates' list shows.
+std::pair<std::string, std::string> StampAndChangeOfAcme(const Call& call) {
+  const auto* issuer = call.ingress.issuer;
+  const std::string server =
+      issuer == nullptr || issuer->stored().orders_paused()
+          ? ""
+          : issuer->stored().settings().server;
+  if (server.empty()) return {kStampOfNothing, "it is off"};
+  return {server, "it is on, with certificates from " + server};
+}
+
 std::pair<std::string, std::string> StampAndChange(const Call& call,
                                                    absl::string_view pattern,
                                                    const std::string& named) {
   if (absl::StartsWith(pattern, wire::kSourcesPath))
     return {StampOfSource(call, call.id), ChangeOfSource(call)};
-  if (absl::StartsWith(pattern, "/v2/quorate/transfers") ||
-      absl::StartsWith(pattern, "/v2/quorate/named-volumes"))
+  if (pattern == kAcmePattern) return StampAndChangeOfAcme(call);
+  const bool is_transfer = absl::StartsWith(pattern, "/v2/quorate/transfers");
+  if (is_transfer && !call.body["settings"]["everySeconds"].is_null())
+    return StampAndChangeOfSchedule(call);
+  if (is_transfer || absl::StartsWith(pattern, "/v2/quorate/named-volumes"))
     return StampAndChangeOfVolume(call);
   return {StampOfDefinitions(call, call.id), ChangesOfDefinitions(call, named)};
 }
@@ -129,14 +173,16 @@ std::string StampOfSource(const Call& call, const std::string& id) {
 absl::Status CheckStamp(const Call& call, absl::string_view pattern) {
   const std::optional<std::string> named = call.query.Last("ifVersion");
   if (!named || call.request.method == "GET") return absl::OkStatus();
-  if (pattern.find("{id}") == pattern.npos)
+  const bool is_acme = pattern == kAcmePattern;
+  if (!is_acme && pattern.find("{id}") == pattern.npos)
     return absl::InvalidArgumentError(
         "ifVersion needs a path that names an app, a pod, a group, a project "
         "or a volume");
   const auto [stamp, change] = StampAndChange(call, pattern, *named);
   if (stamp == *named) return absl::OkStatus();
   return client::WithCodes(absl::FailedPreconditionError(absl::StrCat(
-                               call.id, " has changed meanwhile: ", change)),
+                               is_acme ? "Automatic HTTPS" : call.id,
+                               " has changed meanwhile: ", change)),
                            {"stale", "version=" + stamp});
 }
 

@@ -1,5 +1,5 @@
 import * as format from "../lib/format";
-import { send } from "../lib/http";
+import { send, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { APPS, overAll, right } from "../lib/rights";
 import { Certificate, CertificateList } from "../marathon/answers";
@@ -7,6 +7,7 @@ import { ask, Button } from "../ui/actions";
 import { text, time } from "../ui/columns";
 import { Input } from "../ui/fields";
 import { Empty, Notice, Page, Status } from "../ui/parts";
+import { ifUnchanged, NOTHING, staleness } from "../ui/stale";
 import { Column, LocalTable } from "../ui/table";
 
 const SETTINGS = "v2/quorate/acme";
@@ -35,16 +36,19 @@ function askToTurnOn(): void {
     ),
     verb: "Turn on",
     done: "Turned on automatic HTTPS",
-    run: (input) =>
-      send("PUT", SETTINGS, {
-        server: input("server").trim(),
-        email: input("email").trim(),
-        serverCa: input("serverCa").trim() || undefined,
-      }),
+    forcible: staleness,
+    run: (input, anyway) =>
+      ifUnchanged(NOTHING, anyway, (ifVersion) =>
+        send("PUT", withQuery(SETTINGS, { ifVersion }), {
+          server: input("server").trim(),
+          email: input("email").trim(),
+          serverCa: input("serverCa").trim() || undefined,
+        }),
+      ),
   });
 }
 
-function askToTurnOff(): void {
+function askToTurnOff(server?: string): void {
   ask({
     title: "Turn off automatic HTTPS?",
     body: (
@@ -56,7 +60,11 @@ function askToTurnOff(): void {
     verb: "Turn off",
     danger: true,
     done: "Turned off automatic HTTPS",
-    run: () => send("DELETE", SETTINGS),
+    forcible: staleness,
+    run: (_, anyway) =>
+      ifUnchanged(server, anyway, (ifVersion) =>
+        send("DELETE", withQuery(SETTINGS, { ifVersion })),
+      ),
   });
 }
 
@@ -81,7 +89,7 @@ export function CertificatesPage() {
     gap: 1000,
   });
   const toggle = data?.server ? (
-    <Button kind="danger" needs={ADMINISTERS} onClick={askToTurnOff}>
+    <Button kind="danger" needs={ADMINISTERS} onClick={() => askToTurnOff(data.server)}>
       Turn off
     </Button>
   ) : (

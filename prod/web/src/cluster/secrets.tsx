@@ -10,6 +10,7 @@ import { actions, text, time } from "../ui/columns";
 import { Input } from "../ui/fields";
 import { Icon } from "../ui/icons";
 import { Empty, Page } from "../ui/parts";
+import { ifUnchanged, NOTHING, staleness } from "../ui/stale";
 import { Column, LocalTable } from "../ui/table";
 
 interface Secret {
@@ -17,6 +18,8 @@ interface Secret {
   updated: string;
   updater: string;
   readable: boolean;
+  /** A current value has it, for `ifVersion`. */
+  stamp?: string;
   /** An earlier value has these two. */
   version?: number;
   expires?: string;
@@ -25,9 +28,9 @@ interface Secret {
 const MANAGES = acl("manage_secrets");
 const urlOf = (name: string) => `secrets/${encodeURIComponent(name)}`;
 
-function askToSet(existing?: string): void {
+function askToSet(existing?: Secret): void {
   ask({
-    title: existing ? `Replace ${existing}` : "New secret",
+    title: existing ? `Replace ${existing.name}` : "New secret",
     body: (
       <>
         {existing ? (
@@ -54,19 +57,26 @@ function askToSet(existing?: string): void {
     ),
     verb: "Store",
     done: "Stored the secret",
-    run: async (input) => {
-      const name = existing ?? input("name").trim();
+    forcible: staleness,
+    run: async (input, anyway) => {
+      const name = existing?.name ?? input("name").trim();
       const { secrets } = await get<{ secrets: Secret[] }>("secrets");
       if (!existing && secrets.some((secret) => secret.name === name)) {
         throw fieldError("name", `${name} exists. Choose another name, or replace it in the list.`);
       }
       const headers = { "Content-Type": "application/octet-stream" };
-      await open(urlOf(name), { method: "PUT", headers, body: input("value") });
+      await ifUnchanged(existing?.stamp ?? NOTHING, anyway, (ifVersion) =>
+        open(withQuery(urlOf(name), { ifVersion }), {
+          method: "PUT",
+          headers,
+          body: input("value"),
+        }),
+      );
     },
   });
 }
 
-function askToDelete(name: string): void {
+function askToDelete({ name, stamp }: Secret): void {
   ask({
     title: `Delete ${name}?`,
     body: (
@@ -80,8 +90,11 @@ function askToDelete(name: string): void {
     forcible: (error) =>
       error.hasCode("in-use") || (error.hasCode("unavailable") && !error.transient)
         ? error.message
-        : undefined,
-    run: (_, force) => send("DELETE", withQuery(urlOf(name), { unless_used: !force })),
+        : staleness(error),
+    run: (_, anyway) =>
+      ifUnchanged(stamp, anyway, (ifVersion, force) =>
+        send("DELETE", withQuery(urlOf(name), { ifVersion, unless_used: !force })),
+      ),
   });
 }
 
@@ -106,12 +119,12 @@ const CHANGED = time("Changed", (row: Secret) => row.updated);
 const CURRENT = [
   ...COMMON,
   CHANGED,
-  actions(11, ({ name }: Secret) => (
+  actions(11, (row: Secret) => (
     <>
-      <Button kind="small" needs={MANAGES} onClick={() => askToSet(name)}>
+      <Button kind="small" needs={MANAGES} onClick={() => askToSet(row)}>
         Replace
       </Button>
-      <Button kind="small danger" needs={MANAGES} onClick={() => askToDelete(name)}>
+      <Button kind="small danger" needs={MANAGES} onClick={() => askToDelete(row)}>
         Delete
       </Button>
     </>

@@ -16,6 +16,8 @@ import { parentOf } from "./api";
 type Inputs = (name: string) => string;
 
 const HOUR_SECONDS = 3600;
+/** Marathon's own default. */
+const DEFAULT_KEEP = 7;
 const MAX_DESTINATIONS = 500;
 
 const urlOf = (list: string, name: string) => `v2/quorate/${list}${encodeURI(name)}`;
@@ -92,6 +94,13 @@ export function askToBackUp(name: string, known?: Backups): void {
   });
 }
 
+/** Marathon computes the same FNV-1a hash. The repository may hold a password. */
+function stampOfSchedule(known?: Backups): string {
+  const text = `${known?.everySeconds ?? 0} ${known?.keep ?? 0} ${known?.repository ?? ""}`;
+  const add = (hash: number, byte: number) => Math.imul(hash ^ byte, 16777619) >>> 0;
+  return String(new TextEncoder().encode(text).reduce(add, 2166136261));
+}
+
 export function askToSchedule(name: string, known?: Backups): void {
   const seconds = known?.everySeconds || 24 * HOUR_SECONDS;
   ask({
@@ -114,7 +123,7 @@ export function askToSchedule(name: string, known?: Backups): void {
             label="Backups to keep"
             type="number"
             step={1}
-            initial={known?.keep || 7}
+            initial={known?.keep || DEFAULT_KEEP}
             required
           />
         </div>
@@ -122,10 +131,21 @@ export function askToSchedule(name: string, known?: Backups): void {
     ),
     verb: "Schedule",
     done: "Scheduled the backups",
-    run: (input) => {
+    forcible: staleness,
+    run: (input, anyway) => {
       const everySeconds = Math.round(Number(input("hours")) * HOUR_SECONDS);
-      const settings = { ...repositoryOf(input), everySeconds, keep: Number(input("keep")) };
-      return start(name, { kind: "backup", settings });
+      const { repository, ...secrets } = repositoryOf(input);
+      const keep = Number(input("keep"));
+      // What the user has left alone must not undo another user's change.
+      const settings = {
+        ...secrets,
+        everySeconds,
+        repository: repository === known?.repository ? undefined : repository,
+        keep: keep === (known?.keep || DEFAULT_KEEP) ? undefined : keep,
+      };
+      return ifUnchanged(stampOfSchedule(known), anyway, (ifVersion) =>
+        start(name, { kind: "backup", settings }, ifVersion),
+      );
     },
   });
 }

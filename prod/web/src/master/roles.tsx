@@ -7,6 +7,7 @@ import { ask, Button } from "../ui/actions";
 import { Input } from "../ui/fields";
 import { Icon } from "../ui/icons";
 import { Empty, Meter, Page } from "../ui/parts";
+import { ifUnchanged, staleError, staleness } from "../ui/stale";
 import { Clipped, Column, LocalTable } from "../ui/table";
 import { call, RESOURCE_NAMES, ResourceName, RESOURCES } from "./api";
 
@@ -19,31 +20,61 @@ interface Role {
   quota: Record<"guarantee" | "limit" | "consumed", Quantities>;
 }
 
-/** Keeps the quota of resources that the dialog does not show. */
-function quantitiesFrom(input: (name: string) => string, kind: "guarantee" | "limit", role?: Role) {
-  const quantities = { ...role?.quota[kind] };
+type Bound = "guarantee" | "limit";
+
+/** Applies to the `current` quota only what the user has changed in the `shown` one. */
+function quantitiesFrom(
+  input: (name: string) => string,
+  kind: Bound,
+  shown?: Role,
+  current?: Role,
+) {
+  const quantities = { ...current?.quota[kind] };
   for (const name of RESOURCE_NAMES) {
     const text = input(`${kind}.${name}`);
-    quantities[name] = text === "" ? undefined : Number(text);
+    const value = text === "" ? undefined : Number(text);
+    if (value !== shown?.quota[kind][name]) quantities[name] = value;
   }
   const given = Object.entries(quantities).filter(([, value]) => value !== undefined);
   return Object.fromEntries(given.map(([name, value]) => [name, { value }]));
 }
 
-/** UPDATE_QUOTA replaces a role's whole quota, also the parts that were left blank. */
-async function checkNoQuota(name: string): Promise<void> {
-  const { roles } = await get<{ roles: Role[] }>("roles");
-  const quota = roles.find((role) => role.name === name)?.quota;
-  if (Object.keys({ ...quota?.guarantee, ...quota?.limit }).length > 0) {
-    throw fieldError(
-      "role",
-      "This role already has a quota. Change it with the Quota button in its row.",
-    );
-  }
+/** It is empty for a role without a quota. */
+const describeQuota = (role?: Role) =>
+  (["guarantee", "limit"] as const)
+    .flatMap((kind) =>
+      Object.entries(role?.quota[kind] ?? {}).map(([name, value]) => `${name} ${kind} ${value}`),
+    )
+    .sort()
+    .join(", ");
+
+/** UPDATE_QUOTA replaces a role's whole quota and names no version, so the page compares. */
+function saveQuota(input: (name: string) => string, anyway: boolean, shown?: Role) {
+  const name = shown?.name ?? input("role");
+  return ifUnchanged(describeQuota(shown), anyway, async (expected, force) => {
+    const { roles } = await get<{ roles: Role[] }>("roles");
+    const current = roles.find((role) => role.name === name);
+    const quota = describeQuota(current);
+    if (quota && !shown) {
+      throw fieldError(
+        "role",
+        "This role already has a quota. Change it with the Quota button in its row.",
+      );
+    }
+    if (quota !== expected) {
+      throw staleError(`The quota of ${name} has changed meanwhile: ${quota || "none"}`, quota);
+    }
+    const config = {
+      role: name,
+      guarantees: quantitiesFrom(input, "guarantee", shown, current),
+      limits: quantitiesFrom(input, "limit", shown, current),
+    };
+    return call("UPDATE_QUOTA", { force, quota_configs: [config] });
+  });
 }
 
 function askForQuota(role?: Role): void {
-  const input = (kind: "guarantee" | "limit", name: ResourceName) => (
+  const input = (kind: Bound, name: ResourceName) => (
     <Input
       name={`${kind}.${name}`}
       type="number"
@@ -65,16 +96,8 @@ function askForQuota(role?: Role): void {
     ),
     verb: "Save",
     done: "Saved the quota",
-    forcible: (error) => (error.hasCode("needs-force") ? error.message : undefined),
-    run: async (text, force) => {
-      if (!role) await checkNoQuota(text("role"));
-      const config = {
-        role: role?.name ?? text("role"),
-        guarantees: quantitiesFrom(text, "guarantee", role),
-        limits: quantitiesFrom(text, "limit", role),
-      };
-      return call("UPDATE_QUOTA", { force, quota_configs: [config] });
-    },
+    forcible: (error) => (error.hasCode("needs-force") ? error.message : staleness(error)),
+    run: (text, anyway) => saveQuota(text, anyway, role),
   });
 }
 

@@ -47,7 +47,13 @@ function useProject(id: string, request?: number) {
   // A rollback or `mesos deploy` may have replaced a file that was deployed.
   const deployed = files?.length === 1 ? files[0]?.content : undefined;
   const isPending = source && (source.repository || source.state !== "deployed");
-  const latest: Settings = isPending ? source : { file: deployed, variables: source?.variables };
+  // The variables belong to the source's own version, and could undo what has replaced it.
+  const isReplaced = !!source && !["deployed", "held"].includes(source.status);
+  const latest: Settings = isPending
+    ? source
+    : isReplaced
+      ? { file: deployed, status: "replaced" }
+      : { file: deployed, variables: source?.variables };
   const isKnown = (source ?? (error && !error.transient)) && (versions.data ?? versions.error);
   return { source, error, history, latest, isPending, isKnown: !!isKnown };
 }
@@ -272,6 +278,7 @@ export function EditProjectPage({ id }: { id: string }) {
   const { source, error, latest, isPending, isKnown } = useProject(id);
   const [opened, setOpened] = useState<Settings>();
   if (!opened && isKnown) setOpened(latest);
+  const isReplaced = !opened?.state && opened?.status === "replaced";
   return (
     <Page title="Edit" crumbs={[PROJECTS, { label: id.slice(1), href: links.project(id) }]}>
       <Filtered by={right("deploy", id)}>
@@ -283,8 +290,14 @@ export function EditProjectPage({ id }: { id: string }) {
             <p>The project does not run it. The tab File has the one that is deployed.</p>
           </Notice>
         )}
-        {opened?.file && !source && !error?.transient && (
+        {opened?.file && (isReplaced || (!source && !error?.transient)) && (
           <Notice tone="warn" title="The variables of this file are not stored">
+            {isReplaced && (
+              <p>
+                A rollback or another change has replaced the last pasted version, so its variables
+                are left out.
+              </p>
+            )}
             <p>Enter those that it needs, and check the plan.</p>
           </Notice>
         )}

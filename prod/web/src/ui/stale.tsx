@@ -8,23 +8,31 @@ export const NOTHING = "none";
 const VERSION_CODE = "version=";
 
 /** The latest refusal has told the user how these two versions differ. */
-let told: { shown?: string; current?: string } = {};
+let told: { shown?: string; current?: string; wasStale?: boolean } = {};
 
-/** `request` gets the value for `ifVersion`. Going on `anyway` accepts only what was told. */
+/**
+ * `request` gets the value for `ifVersion`. Going on `anyway` accepts only what was told, so `force`
+ * is true only after a refusal for another cause.
+ */
 export async function ifUnchanged<T>(
   shown: string | undefined,
   anyway: boolean,
-  request: (ifVersion: string | undefined) => Promise<T>,
+  request: (ifVersion: string | undefined, force: boolean) => Promise<T>,
 ): Promise<T> {
   if (!anyway || told.shown !== shown) told = { shown };
   try {
-    return await request(told.current ?? shown);
+    return await request(told.current ?? shown, anyway && !told.wasStale);
   } catch (thrown) {
     const code = toError(thrown).codes?.find((each) => each.startsWith(VERSION_CODE));
     if (code) told.current = code.slice(VERSION_CODE.length);
+    told.wasStale = !!code;
     throw thrown;
   }
 }
+
+/** The page's own refusal, for a route that takes no `ifVersion`. */
+export const staleError = (message: string, current: string) =>
+  new HttpError(message, 409, undefined, ["stale", VERSION_CODE + current]);
 
 /** For `forcible`: what has changed, if that is why the server has refused. */
 export function staleness(error: HttpError): string | undefined {
