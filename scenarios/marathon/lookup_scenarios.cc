@@ -38,6 +38,37 @@ SCENARIO(Lookups, OnlyAPullFollowsAMovedTagAndARollbackReturns) {
   EXPECT_NOW(s.Layers() == first);
 }
 
+// While the first service's image is unpacked, the others wait for its start.
+SCENARIO(Lookups, AChainOfDependantsRestsUntilItsTurn) {
+  constexpr int kServices = 40;
+  LookupSetup s(world);
+  s.remote.unpack.delay = 45s;
+  std::string services = LookupSetup::Service("s0", "scale: 1");
+  for (int i = 1; i < kServices; ++i)
+    services += LookupSetup::Service(
+        absl::StrCat("s", i), absl::StrCat("depends_on: [s", i - 1, "]"));
+  s.Write(services);
+  const auto events_in_10s = [&] {
+    const uint64_t before = world.events();
+    world.RunFor(10s);
+    return world.events() - before;
+  };
+  const uint64_t idle = events_in_10s();
+  s.Expect("deploy /shop --detach");
+  world.RunFor(20s);
+  EXPECT_NOW(s.c.WaitReason("/shop/s9") == "waiting for /shop/s8 to start");
+  const std::string progress =
+      "/v2/quorate/deployments/" + s.c.workload("/shop/s0").deployment_id;
+  const json::Value whole = s.c.Get(progress);
+  EXPECT_NOW(whole["actions"].items().size() == kServices);
+  EXPECT_NOW(events_in_10s() < 2 * idle + 20 * kServices);
+  const json::Value changes =
+      s.c.Get(absl::StrCat(progress, "?since=", whole["cursor"].AsString()));
+  EXPECT_NOW(changes["actions"].items().size() == 1);
+  s.remote.unpack = {};
+  EXPECT_SOON(s.c.Count(absl::StrCat("/shop/s", kServices - 1)) == 1, 10min);
+}
+
 SCENARIO(Lookups, AnUnusableImageStopsNothing) {
   LookupSetup s(world);
   s.Push("one").volumes = {"/data"};

@@ -79,6 +79,27 @@ TEST_F(DeployerTest, ALostResponseStillReportsTheDeploymentsFailure) {
   EXPECT_EQ(result.message, "deployment d failed: late");
 }
 
+TEST_F(DeployerTest, PollsAskForChangesAndOnlyAWholeAnswerEndsTheWait) {
+  const auto running = [](const std::string& cursor, const std::string& apps) {
+    return R"({"state":"running","version":"1","cursor":")" + cursor +
+           R"(","actions":[)" + apps + "]}";
+  };
+  const std::string waiting =
+      R"({"action":"ScaleApplication","id":"/a","status":"Deploying",)"
+      R"("instances":1,"running":0,"reason":"waiting for /db"})";
+  const std::string since = std::string(kPoll) + "?since=";
+  const DeployResult result = Deploy({
+      {kDryRun, 200, kCreates},
+      {kPut, 200, R"({"deploymentId":"d","version":"2"})"},
+      {kPoll, 200, running("10", waiting)},
+      {since + "10", 200, running("11", "")},
+      {kPoll, 200, running("12", waiting)},
+      {since + "12", 502, "{}"},
+      {kPoll, 200, R"({"state":"failed","reason":"late"})"},
+  });
+  EXPECT_EQ(result.message, "deployment d failed: late");
+}
+
 TEST_F(DeployerTest, ARepeatedRequestFollowsItsFirstDeployment) {
   const DeployResult result = Deploy(
       {{kDryRun, 200, kCreates},

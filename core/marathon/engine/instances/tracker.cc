@@ -22,6 +22,7 @@
 #include "core/marathon/engine/instances/status.h"
 #include "core/marathon/engine/rules/holds.h"
 #include "core/marathon/engine/rules/one_shots.h"
+#include "core/marathon/engine/rules/start_order.h"
 #include "core/marathon/planning/tasks/ids.h"
 #include "core/marathon/state/durations.h"
 #include "core/marathon/state/replicas.h"
@@ -499,6 +500,7 @@ void Tracker::Update(Instance& instance, const std::function<void()>& change) {
   const bool was_away = IsOutOfReach(instance);
   const bool was_dependable = IsDependable(instance);
   const bool was_restarting = IsRestarting(instance);
+  const bool had_started = HasStarted(instance);
   const auto primary = [&] {
     return HasPrimaryCheck(*instance.spec) ? PrimaryOf(workload.instances)
                                            : nullptr;
@@ -513,6 +515,7 @@ void Tracker::Update(Instance& instance, const std::function<void()>& change) {
   if (instance.availability() != availability || failed_over ||
       IsDependable(instance) != was_dependable ||
       IsRestarting(instance) != was_restarting ||
+      (workload.deploying && HasStarted(instance) != had_started) ||
       NetworkPublisher::StateOf(instance) != published)
     context_.Touch(workload);
   if (instance.condition() != condition || failed_over) {

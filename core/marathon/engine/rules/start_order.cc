@@ -14,10 +14,8 @@ namespace {
 
 bool HasStartedNewInstance(const Workload& workload) {
   return std::ranges::any_of(workload.instances.all(), [&](const auto& entry) {
-    const TaskProcess& process = entry.second.tasks.front().process;
     return workload.instances.IsCurrent(entry.second) &&
-           entry.second.condition() == Condition::kRunning &&
-           (process.is_up() || process.restarts > 0);
+           HasStarted(entry.second);
   });
 }
 
@@ -53,6 +51,12 @@ bool IsComingUp(const Workload& service, bool need_only_start,
 }
 
 }  // namespace
+
+bool HasStarted(const Instance& instance) {
+  const TaskProcess& process = instance.tasks.front().process;
+  return instance.condition() == Condition::kRunning &&
+         (process.is_up() || process.restarts > 0);
+}
 
 std::string AwaitedDataService(const State& state, const Workload& workload,
                                io::Instant now) {

@@ -10,6 +10,9 @@
 
 namespace quorate::marathon {
 
+// Whether the instance has got as far as such a dependency must.
+bool HasStarted(const Instance& instance);
+
 // The id whose start keeps `workload` from launching and killing, or empty.
 std::string UnstartedDependency(const State& state, const Workload& workload);
 
