@@ -187,8 +187,6 @@ SCENARIO(Habits, CommandsTakeServicesAsInCompose) {
   s.Runs("133");
   s.Does("stop web wroker", {"wroker"}, 1);
   s.Does("scale web=1 web=2", {"named twice"}, 1);
-  s.Does("scale web", {"an argument is missing"}, 2);
-  s.Does("scale web=1 worker", {"write each service with its number"}, 2);
   s.Runs("133");
 
   s.WriteRelease("2");

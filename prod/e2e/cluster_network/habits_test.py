@@ -82,6 +82,8 @@ class HabitsTest(project_test.ProjectCase):
         self.assertIn("/shop/pages", self.mesos("volume inspect pages"))
         self.assertIn("write /shop/pages", self.mesos(
             "volume delete pages --purge", status=1))
+        self.assertIn("is missing", self.mesos("scale web", status=2))
+        self.assertIn("its number", self.mesos("scale web=1 db", status=2))
         self.assertIn("current", self.mesos("history"))
         self.assertIn("version 1", self.mesos("rollback --dry-run"))
         self.assertIn("mesos rollback /shop", self.mesos("rollback", status=2))
