@@ -359,7 +359,7 @@ class WorkingDayTest(unittest.TestCase):
                 ("taks", USAGE, "did you mean 'mesos tasks'?"),
                 ("kill web", USAGE, "did you mean 'mesos stop'?"),
                 ("log web", USAGE, "use 'mesos logs NAME'"),
-                ("scale web", USAGE, "usage: mesos scale"),
+                ("scale web", USAGE, "write the number of instances"),
                 ("scale shop/api +1", USAGE, "not a number of instances"),
                 ("help deploy", OK, "usage: mesos deploy"),
                 ("apps --master " + self.layout.url, OK, "/shop/api"),
