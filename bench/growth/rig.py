@@ -31,7 +31,6 @@ IMAGE = f"{HOST}:{REGISTRY_PORT}/busybox"
 _PINGS = {"master": "/health", "agent": "/health", "marathon": "/ping",
           "chronos": "/ping"}
 _PROBE_SECONDS = 0.1
-_RELOAD_SECONDS = 5
 _TIMEOUT_SECONDS = 600
 # A direct child would report the benchmark's own memory as its peak.
 _METER = """
@@ -231,14 +230,17 @@ class Rig(contextlib.ExitStack):
                 raise OSError(f"{site} answers with {answer.status}")
 
         def newest() -> int:
-            return int(subprocess.check_output(
-                ["pgrep", "--newest", "--exact", "--runstates=R,S", "haproxy"]))
+            return int(subprocess.check_output(["pgrep", "-nx", "haproxy"]))
 
-        # The route arrives with a new process, some time after its deployment.
-        pid = 0
-        while (latest := newest()) != pid:
-            pid = latest
-            time.sleep(_RELOAD_SECONDS)
+        def has_loaded() -> bool:
+            first = newest()
+            time.sleep(2)
+            return site in routes.read_text() and newest() == first
+
+        # An unknown site also gets 503.
+        routes = self.folder / "haproxy/work/routes.map"
+        self.await_true("HAProxy has " + site, has_loaded)
+        pid = newest()
         before = _cpu_seconds(pid)
         with contextlib.closing(
                 http_client.connect((HOST, SITES_PORT))) as connection:
