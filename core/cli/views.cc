@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/json/writer.h"
-#include "core/base/mutation.h"
 #include "core/base/text/table.h"
 #include "core/cli/disagreements.h"
 #include "core/protocol/api/json.h"
@@ -139,7 +138,6 @@ class Problems {
 // Full disks keep a leader from storing changes, but not from leading.
 bool LacksOnlySpace(const client::Quorum& quorum) {
   return quorum.status == "unavailable" && quorum.phase == "leading" &&
-         !Mutated(NamedBug("cli.full_disk_hides_leader")) &&
          std::ranges::all_of(quorum.problems, [](const auto& problem) {
            return problem.severity != "critical" || problem.kind == "disk full";
          });

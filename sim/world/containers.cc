@@ -258,17 +258,13 @@ absl::StatusOr<io::ContainerInfo> HostContainers::Fork(const std::string& id) {
 
 absl::StatusOr<io::ContainerInfo> HostContainers::Launch(
     Process& launcher, const io::ContainerSpec& spec) {
-  if (!io::IsContainerId(spec.id)) {
+  if (!io::IsContainerId(spec.id))
     return absl::InvalidArgumentError(
         absl::StrCat("'", spec.id, "' is not the id of a container"));
-  }
-  if (running_.count(spec.id) != 0) {
-    return absl::AlreadyExistsError(
-        absl::StrCat("container ", spec.id, " is running"));
-  }
-  if (!spec.parent.empty() && FindRunning(spec.parent) == nullptr) {
+  if (running_.contains(spec.id))
+    return absl::AlreadyExistsError("container " + spec.id + " is running");
+  if (!spec.parent.empty() && FindRunning(spec.parent) == nullptr)
     return NotRunning(spec.parent);
-  }
   ASSIGN_OR_RETURN(auto directory, host_.files().Find(spec.directory, true));
   auto info = Fork(spec.id);
   if (!info.ok()) return info;
@@ -278,17 +274,17 @@ absl::StatusOr<io::ContainerInfo> HostContainers::Launch(
   container->launcher = &launcher;
   container->nested = spec.nested;
   container->parent = spec.nested ? IdOf(launcher) : spec.parent;
-  if (spec.isolation != nullptr) container->limits = spec.isolation->limits;
-  container->keep_exit = spec.isolation && spec.isolation->keep_exit;
-  container->survives_oom_kill =
-      spec.isolation && spec.isolation->survives_oom_kill;
+  if (spec.isolation != nullptr) {
+    container->limits = spec.isolation->limits;
+    container->keep_exit = spec.isolation->keep_exit;
+    container->survives_oom_kill = spec.isolation->survives_oom_kill;
+  }
   const std::string name = spec.program.substr(spec.program.rfind('/') + 1);
-  auto program = programs_.find(name);
   host_.world().Note(host_.name(), "launches", spec.id);
   const FileSystem::Place inside{spec.directory, std::move(directory)};
   AppendToFile(host_.files(), spec.stdout_path, "", inside);
   AppendToFile(host_.files(), spec.stderr_path, "", inside);
-  if (program != programs_.end()) {
+  if (const auto program = programs_.find(name); program != programs_.end()) {
     running_[spec.id] = std::move(container);
     StartProgram(spec.id, program->second(spec));
     return info;
@@ -304,19 +300,19 @@ absl::StatusOr<io::ContainerInfo> HostContainers::Launch(
   }
   container->mapped_ports = MappedPortsOf(spec);
   if (on_command && !trial) on_command(spec);
+  const auto on_child_allocated = [this, &own = *container](uint64_t bytes) {
+    const std::optional<uint64_t> limit = own.limits.memory_bytes;
+    if (!limit || UsageOf(own).memory_bytes + bytes <= *limit) return;
+    if (!own.survives_oom_kill) return Allocate(own.info.id, bytes);
+    own.out_of_memory = limit;
+    ++own.oom_kills;
+  };
   container->script = std::make_unique<Script>(
-      host_, trial ? *trial : spec,
+      host_, trial.value_or(spec),
       Script::Callbacks{
           [this, id = spec.id](int status) { OnEnded(id, status); },
           [this, id = spec.id](uint64_t bytes) { Allocate(id, bytes); },
-          [this, &own = *container](uint64_t bytes) {
-            if (UsageOf(own).memory_bytes + bytes <=
-                own.limits.memory_bytes.value_or(UINT64_MAX))
-              return;
-            if (!own.survives_oom_kill) return Allocate(own.info.id, bytes);
-            own.out_of_memory = own.limits.memory_bytes;
-            ++own.oom_kills;
-          }});
+          on_child_allocated});
   running_[spec.id] = std::move(container);
   return info;
 }

@@ -135,8 +135,7 @@ absl::Status Registrar::CheckRoom(size_t bytes) const {
   const log::WriteRoom room = log::WriteRoomOf(log_->status(), address_);
   if (room.kind == Kind::kNotLimited ||
       (room.kind == Kind::kReserve &&
-       queued_bytes_ + bytes <= max_bytes_on_reserve_) ||
-      Mutated(NamedBug("registry.appends_without_room")))
+       queued_bytes_ + bytes <= max_bytes_on_reserve_))
     return absl::OkStatus();
   return absl::ResourceExhaustedError(DescribeFullDisks(room));
 }
@@ -213,8 +212,7 @@ void Registrar::LimitStore(io::Instant deadline) {
   const io::Duration pause =
       std::min(deadline - clock.Now(), options_.store_timeout / 4);
   store_timer_ = clock.RunAfter(pause, [this, &clock, deadline] {
-    if (DependsOnFullDisks() &&
-        !Mutated(NamedBug("registry.full_disk_times_out")))
+    if (DependsOnFullDisks())
       return LimitStore(clock.Now() + options_.store_timeout);
     if (clock.Now() < deadline) return LimitStore(deadline);
     OnStored(absl::DeadlineExceededError(

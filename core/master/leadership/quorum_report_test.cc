@@ -350,26 +350,30 @@ TEST(QuorumReport, OfAFollower) {
         "master@10.0.0.2:5050", "what that master says"},
        {[](Seen& seen) { seen.log.peers[0].state = "silent"; },
         "unavailable/unknown: critical no leader 10.0.0.1:5050,",
-        "cannot reach master@10.0.0.2:5050", "the elected master runs"},
-       {[](Seen& seen) {
-          seen.log.voting = false;
-          seen.log.explanation = "does not vote yet: waiting for r3";
-        },
-        "degraded/unknown: warning not voting 10.0.0.1:5050,", "waiting for r3",
-        "start those that it waits for"},
-       // What the log waits for is not the reason of these.
-       {[](Seen& seen) {
-          seen.log.declared_quorum = 3;
-          seen.log.explanation = "no link to 10.0.0.9:5050: another log";
-        },
-        "degraded/unknown: warning misconfigured 10.0.0.1:5050,",
-        "runs with --quorum=3", "again with --quorum=2"},
-       {[](Seen& seen) {
-          seen.log.metrics["log/disk_full"] = 1;
-          seen.log.explanation = "no member leads";
-        },
-        "degraded/unknown: warning disk full 10.0.0.1:5050,", "no space",
-        "make space"}});
+        "cannot reach master@10.0.0.2:5050", "the elected master runs"}});
+}
+
+TEST(QuorumReport, OfAFollowerWithItsOwnProblem) {
+  Check(Seen::ByAFollower,
+        {{[](Seen& seen) {
+            seen.log.voting = false;
+            seen.log.explanation = "does not vote yet: waiting for r3";
+          },
+          "degraded/unknown: warning not voting 10.0.0.1:5050,",
+          "waiting for r3", "start those that it waits for"},
+         // What the log waits for is not the reason of these.
+         {[](Seen& seen) {
+            seen.log.declared_quorum = 3;
+            seen.log.explanation = "no link to 10.0.0.9:5050: another log";
+          },
+          "degraded/unknown: warning misconfigured 10.0.0.1:5050,",
+          "runs with --quorum=3", "again with --quorum=2"},
+         {[](Seen& seen) {
+            seen.log.metrics["log/disk_full"] = 1;
+            seen.log.explanation = "no member leads";
+          },
+          "degraded/unknown: warning disk full 10.0.0.1:5050,", "no space",
+          "make space"}});
 }
 
 // Replicas without a vote are not notified of every leader of the log, and need

@@ -8,7 +8,6 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/mutation.h"
 #include "core/network/discovery/service.h"
 #include "core/network/haproxy/saved_config.h"
 
@@ -59,7 +58,6 @@ void Updater::SetCertificates(const PublicCertificates& certificates,
 }
 
 void Updater::SetCrowded(bool crowded) {
-  if (Mutated(NamedBug("haproxy.idle_visitors_stay"))) return;
   if (std::exchange(clients.crowded, crowded) != crowded &&
       services_ != nullptr)
     Step();

@@ -100,10 +100,10 @@ bool BackUpAndRestore(Model& m) {
   Project* const project = AnyServingProject(m);
   if (project == nullptr || project->is_group || MayHaveCopies(m, *project))
     return false;
-  std::map<Volume*, size_t> findings;
+  std::vector<std::pair<const Volume*, size_t>> findings;
   for (auto& [name, volume] : m.data.volumes) {
     if (&m.ProjectOf(name) == project && !volume.writer->ended)
-      findings[&volume] = volume.found.size();
+      findings.emplace_back(&volume, volume.found.size());
   }
   if (findings.empty()) return false;
   const io::Instant began = m.now();
