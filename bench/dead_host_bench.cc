@@ -58,8 +58,7 @@ void MeasurePause(int seconds, int seeds) {
             [&](scenarios::ServedApp& served, sim::AgentNode& agent) {
               agent.PauseFor(std::chrono::seconds(seconds));
               served.world.RunFor(std::chrono::seconds(30));
-              replaced +=
-                  served.marathon.truth().started() > served.original.size();
+              replaced += served.marathon.started() > served.original.size();
             });
   }
   std::printf("a pause of %2d s starts a replacement in %d of %d runs\n",
