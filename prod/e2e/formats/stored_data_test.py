@@ -222,8 +222,10 @@ class Format4Test(Format3Test):
         self.expect_records(restored)
         self.assertEqual(list(agent_ids(secured.PORT).values()),
                          [stored["agent"]])
-        self.assertEqual(secured.ask("GET", "/secrets").json["secrets"],
-                         stored["secrets"])
+        secrets = secured.ask("GET", "/secrets").json["secrets"]
+        for each in secrets:
+            del each["stamp"]  # It is derived from the time of the update.
+        self.assertEqual(secrets, stored["secrets"])
         self.assertEqual(self.read_secret("shop/db"), secured.SECRET)
         self.assertEqual(list(map(self.knows, ("token", "child", "revoked"))),
                          [True, True, False])
