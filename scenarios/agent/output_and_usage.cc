@@ -139,9 +139,9 @@ void CheckMergedLogs(sim::AgentWorld& w, io::Random& random) {
       w.Launch(id, "sleep 100000");
       if (!w.AwaitState(id, mesos::v1::TASK_RUNNING, 5min))
         return w.world.Fail(id + " does not start");
-      for (const char* stream : {"stdout", "stderr"})
-        SelectLines(WriteRandomLog(w, random, id, stream), options, tail,
-                    sections[section]);
+      TimedLines both = WriteRandomLog(w, random, id, "stdout");
+      both.merge(WriteRandomLog(w, random, id, "stderr"));
+      SelectLines(std::move(both), options, tail, sections[section]);
     }
     merger.Add({.environment = &environment,
                 .place = task,

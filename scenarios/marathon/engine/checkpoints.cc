@@ -28,11 +28,11 @@ constexpr const char* kShownRoutes[] = {
     "/v2/quorate/volumes?deleted=true",
     "/v2/quorate/reservations"};
 
-// Probes and measurements change these without a write to the store.
+// Probes, measurements and time change these without a write to the store.
 bool IsMeasured(absl::string_view key) {
   return key == "lastFailure" || key == "consecutiveFailures" ||
          key == "readinessCheckResults" || key == "measuring" ||
-         key == "usedBytes";
+         key == "usedBytes" || key == "ageSeconds";
 }
 
 void Flatten(const json::Value& value, const std::string& path,

@@ -6,6 +6,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/definitions/spec/modes.h"
 #include "core/definitions/spec/replacement.h"
 #include "core/definitions/spec/service_policies.h"
 
@@ -154,6 +155,8 @@ void Decisions::CheckKill(const Workload& workload, const Instance& victim) {
 
 void Decisions::CheckLaunch(const Workload& workload,
                             const Instance& launched) {
+  // The number of such an app's instances is that of the agents.
+  if (marathon::RunsOnEveryAgent(*launched.spec)) return;
   const auto count = std::ranges::count_if(
       workload.instances.all(),
       [](const auto& entry) { return !entry.second.inactive; });

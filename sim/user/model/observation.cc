@@ -193,12 +193,17 @@ bool IsSound(Model& m, const Project& project) {
   return project.open_commands == 0 && m.evidence.IsSound(project.IdOf(""));
 }
 
+// Deployments that overlap, or nearly do, may leave one version together.
 bool HaveAllSucceeded(Model& m, const Project& project) {
-  return std::ranges::all_of(project.commits, [&](const Commit& each) {
+  io::WallTime free_from;
+  for (const Commit& each : project.commits) {
     const std::vector<const Outcome*> outcomes = OutcomesOf(m, each);
-    return outcomes.size() == 1 &&
-           outcomes[0]->result == Outcome::Result::kSucceeded;
-  });
+    if (outcomes.size() != 1 || each.version < free_from ||
+        outcomes[0]->result != Outcome::Result::kSucceeded)
+      return false;
+    free_from = outcomes[0]->finished_at + 5s;
+  }
+  return true;
 }
 
 bool HasEndedByItself(Model& m, const Commit& commit) {
