@@ -79,7 +79,7 @@ export const masterWalks = {
     await fill("Name", "shop/late");
     await fill("Value", "x");
     const sent = new Promise((resolve) => {
-      void page.route("**/secrets/*late", resolve, { times: 1 });
+      void page.route(/secrets\/.*late/, resolve, { times: 1 });
     });
     await press("Store", dialog);
     const route = await sent;
