@@ -28,7 +28,9 @@ struct Invocation {
 // The manual says that each run of these has an effect.
 bool ActsEachTime(const CommandLine& command) {
   if (command.Is("rollback")) return command.argument.empty();
-  return command.Is("restart|replace|run|backup|volume backup|user passwd") ||
+  return command.Is(
+             "restart|replace|run|backup|volume backup|user passwd|user set|"
+             "team set") ||
          command.Has("--in=") ||
          (command.Is("follow") && command.Has("--now")) ||
          command.Has("--backup=") || command.Has("--copy=") ||

@@ -88,7 +88,8 @@ bool HasObject(Model& m, const CommandLine& command) {
   if (state == nullptr || command.scope.empty() || command.scope == "/news/")
     return false;
   if (command.Is("volume cancel"))
-    return m.evidence.Now({Condition::kTransfer}, command.subject);
+    return m.data.volumes.contains(command.subject) &&
+           m.evidence.Now({Condition::kTransfer}, command.subject);
   if (!command.verb.starts_with("volume") &&
       !absl::StrContains(command.subject, '-'))
     return HasService(m, *state, command);
@@ -214,6 +215,10 @@ Codes RefusalsOf(Model& m, const CommandLine& command) {
     codes = {client::kNotFoundCode, client::kTooLateCode,
              client::kSupersededCode};
   if (NameIsTaken(m, command)) codes.insert(client::kExistsCode);
+  // An app that exists cannot be brought back.
+  if (command.Is("volume restore") && NameIsTaken(m, command) &&
+      !command.Has("--backup") && !command.Has("--copy"))
+    codes.insert("invalid");
   if (LacksVersion(m, command)) codes.insert(client::kNoVersionCode);
   if (LacksBackup(m, command)) codes.insert(client::kNoBackupCode);
   if (IsInUse(m, command))
