@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/marathon/state/state.h"
 #include "core/protocol/client/causes.h"
 #include "sim/user/model/backup_steps.h"
 #include "sim/user/model/causes.h"
@@ -97,10 +98,20 @@ Exit Execute(Model& m, const Invocation& call, const std::string& flag = "") {
   return exit;
 }
 
+// The record of such a copy goes when its agent has removed the files.
+bool IsDestroyingCopy(Model& m) {
+  const marathon::State* const state = StateOfMarathon(m.stack);
+  return state == nullptr ||
+         std::ranges::any_of(state->volume_copies, [](const auto& each) {
+           return each.second.goal == marathon::VolumeCopy::Goal::kDestroy;
+         });
+}
+
 // Whether nothing but a command can change the records or the processes.
 bool IsQuiet(Model& m) {
   using enum Condition;
   return m.checks.is_calm() && !m.on_tick && !m.has_former_server &&
+         !IsDestroyingCopy(m) &&
          (!m.IsObstructed() || m.obstructed_at >= m.step_began()) &&
          std::ranges::none_of(m.projects, &Project::has_lost_request) &&
          !m.evidence.Now(
