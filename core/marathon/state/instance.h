@@ -147,7 +147,7 @@ struct Task {
   TaskProcess process;
   bool host_removed = false;  // Reconciliation has said so. Is not stored.
   bool host_unfit = false;    // Its launch has failed for that. Is not stored.
-  // The refusal of an HTTP check that its grace period excuses. Is not stored.
+  // The refusal of an HTTP check within its grace period. It is not stored.
   std::string excused_failure;
 };
 
