@@ -127,6 +127,9 @@ SCENARIO(Stamps, RefuseAChangeOfWhatHasChangedMeanwhile) {
            "/blog/web has changed meanwhile: instances 1 to 2");
   s.Expect(s.Send("DELETE", "/v2/groups/blog" + of_blog),
            "/blog has changed meanwhile: /blog/web: instances 1 to 2");
+  s.Expect(s.Send("PATCH", "/v2/apps" + of_web + "_1",
+                  R"([{"id": "/blog/web", "instances": 0}])"),
+           "apps has changed meanwhile: /blog/web: instances 1 to 2");
   const std::string of_both = stamp_of("/blog");
   s.Expect(s.Send("DELETE", "/v2/apps/blog/web" + stamp_of("/blog/web")), "OK");
   s.Expect(s.Send("POST", "/v2/quorate/projects/blog::stop" + of_both),

@@ -332,6 +332,7 @@ Result RunNow(const ApiCall& call) {
         return NoContent();
     }
   }
+  RETURN_IF_ERROR(CheckStamp(call, call.segment));
   if (call.Query("ifIdle") == "true" && !call.job->definition.concurrent() &&
       !call.job->open_runs.empty()) {
     return client::WithCodes(

@@ -69,6 +69,7 @@ TEST(ApiTest, AChangeOfAnotherVersionIsRefused) {
   e.AdvanceBy(2 * kMinute);  // A run makes no version.
   EXPECT_EQ(post(stamp, "second"), 204);
   EXPECT_EQ(post(stamp, "third"), 409);
+  EXPECT_EQ(e.Call("PUT", "/job/a?ifVersion=" + stamp).status, 409);
   EXPECT_EQ(e.Call("DELETE", "/job/a?ifVersion=" + stamp).status, 409);
   EXPECT_EQ(e.Get("/job/a")["command"].AsString(), "second");
 }

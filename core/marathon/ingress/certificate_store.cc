@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/strip.h"
+#include "core/base/crypto/secret.h"
 #include "core/base/mutation.h"
 #include "core/definitions/json/object.h"
 #include "core/marathon/state/storage/keys.h"
@@ -98,10 +100,8 @@ absl::Status CertificateStore::Load() {
       "'mesos https enable --discard_unreadable' to order new ones");
 }
 
-void CertificateStore::Configure(AcmeSettings settings, AcmeAccount account) {
-  settings_ = std::move(settings);
-  account_ = std::move(account);
-  const std::string text = ObjectText([&](ObjectWriter& out) {
+std::string CertificateStore::AccountText() const {
+  return ObjectText([&](ObjectWriter& out) {
     out.Put("server", settings_.server).Put("email", settings_.email);
     out.Put("serverCa", settings_.server_ca);
     out.Put("checkAddress", settings_.check_address);
@@ -112,8 +112,19 @@ void CertificateStore::Configure(AcmeSettings settings, AcmeAccount account) {
     out.Put("dnsUnchecked", settings_.dns_unchecked);
     out.Put("key", account_.key).Put("thumbprint", account_.thumbprint);
   });
+}
+
+// The account's key in the text keeps a reader from trying out DNS passwords.
+std::string CertificateStore::Stamp() const {
+  if (orders_paused_ || settings_.server.empty()) return "";
+  return absl::BytesToHexString(crypto::Sha256(AccountText()).substr(0, 8));
+}
+
+void CertificateStore::Configure(AcmeSettings settings, AcmeAccount account) {
+  settings_ = std::move(settings);
+  account_ = std::move(account);
   store::Transaction change;
-  Seal(kAccountKey, text, change);
+  Seal(kAccountKey, AccountText(), change);
   for (const auto& entry : store::WithPrefix(store_.state(), kRecordPrefix)) {
     change.Delete(entry.first);
   }

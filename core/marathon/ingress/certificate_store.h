@@ -45,6 +45,8 @@ class CertificateStore {
   const AcmeSettings& settings() const { return settings_; }
   const AcmeAccount& account() const { return account_; }
   const Records& records() const { return records_; }
+  // Changes with each of the settings. It is empty while ordering is off.
+  std::string Stamp() const;
 
   // A trial has its original's account, and must not use it unasked.
   bool orders_paused() const { return orders_paused_; }
@@ -61,6 +63,7 @@ class CertificateStore {
   absl::Status FollowKeys();
 
  private:
+  std::string AccountText() const;
   void Seal(const std::string& key, const std::string& text,
             store::Transaction& change);
   std::optional<json::Value> Open(const std::string& key,

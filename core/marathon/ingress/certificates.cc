@@ -161,6 +161,7 @@ http::Response ListCertificates(const Call& call) {
   }
   answers::CertificateList out;
   if (!stored.orders_paused()) out.set_server(stored.settings().server);
+  out.set_stamp(stored.Stamp());
   *out.mutable_wildcards() = answers::Strings(stored.settings().wildcards);
   for (const auto& [name, ids] : apps) {
     answers::Certificate& item = *out.add_certificates();

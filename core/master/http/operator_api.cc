@@ -7,6 +7,7 @@
 #include "core/master/offers/role_views.h"
 #include "core/master/routing/calls.h"
 #include "core/master/routing/confirmed_read.h"
+#include "core/master/routing/replies.h"
 #include "core/master/state/events.h"
 #include "core/master/tasks/validation.h"
 #include "core/protocol/api/media.h"
@@ -42,6 +43,7 @@ RoleSettings::OnDone RoleAnswer(http::Responder responder, int overcommitted) {
     if (outcome.ok()) return answer->Send(Response{});
     if (absl::IsInvalidArgument(outcome)) status = 400;
     if (absl::IsFailedPrecondition(outcome)) status = overcommitted;
+    if (client::CodesOf(outcome).contains("stale")) status = 409;
     Response refusal = Response::Text(status, outcome.message());
     client::SendCodes(outcome, refusal);
     answer->Send(std::move(refusal));
@@ -122,15 +124,24 @@ void OperatorApi::AddChanges() {
         MarkAgentGone(call.mark_agent_gone().agent_id().value(),
                       std::move(responder));
       });
-  add(Call::UPDATE_WEIGHTS, "Sets the weights of roles.",
-      [this](const Call& call, Responder responder) {
-        UpdateWeights(call.update_weights().weight_infos(),
-                      std::move(responder));
-      });
-  add(Call::UPDATE_QUOTA, "Sets the guarantees and limits of roles.",
-      [this](const Call& call, Responder responder) {
-        UpdateQuota(call.update_quota(), std::move(responder));
-      });
+  AddCall(Call::UPDATE_WEIGHTS,
+          "Sets the weights of roles. `ifVersion` takes a `weight_stamp` of "
+          "`/roles?embed=stamp`.",
+          [this](const Request& request, const Call& call, api::MediaType,
+                 Responder responder) {
+            UpdateWeights(request, call.update_weights().weight_infos(),
+                          std::move(responder));
+          });
+  AddCall(Call::UPDATE_QUOTA,
+          "Sets the guarantees and limits of roles. `ifVersion` takes a "
+          "`quota_stamp`.",
+          [this](const Request& request, const Call& call, api::MediaType,
+                 Responder responder) {
+            roles_.SetQuotas(call.update_quota().quota_configs(),
+                             call.update_quota().force(),
+                             RoleAnswer(std::move(responder), 400),
+                             NamedStamp(request));
+          });
   add(Call::SET_QUOTA, "Sets one role's quota. Deprecated: use UPDATE_QUOTA.",
       [this](const Call& call, Responder responder) {
         SetQuota(call.set_quota().quota_request(), std::move(responder));
@@ -196,15 +207,11 @@ void OperatorApi::MarkAgentGone(const std::string& agent_id,
   });
 }
 
-void OperatorApi::UpdateWeights(const WeightInfos& infos,
+void OperatorApi::UpdateWeights(const http::Request& request,
+                                const WeightInfos& infos,
                                 http::Responder responder) {
-  roles_.SetWeights(infos, RoleAnswer(std::move(responder), 400));
-}
-
-void OperatorApi::UpdateQuota(const Call::UpdateQuota& call,
-                              http::Responder responder) {
-  roles_.SetQuotas(call.quota_configs(), call.force(),
-                   RoleAnswer(std::move(responder), 400));
+  roles_.SetWeights(infos, RoleAnswer(std::move(responder), 400),
+                    NamedStamp(request));
 }
 
 void OperatorApi::SetQuota(const mesos::v1::quota::QuotaRequest& request,

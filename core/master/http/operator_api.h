@@ -44,7 +44,8 @@ class OperatorApi {
   void TearDown(const std::string& framework_id, http::Responder responder);
 
   // These answer once the change is durable, or with 400 if it is invalid.
-  void UpdateWeights(const WeightInfos& infos, http::Responder responder);
+  void UpdateWeights(const http::Request& request, const WeightInfos& infos,
+                     http::Responder responder);
   // Answers with 409 if more would be guaranteed than the cluster has.
   void SetQuota(const mesos::v1::quota::QuotaRequest& request,
                 http::Responder responder);
@@ -55,7 +56,6 @@ class OperatorApi {
 
   void AddChanges();
   void AddReads();
-  void UpdateQuota(const Call::UpdateQuota& call, http::Responder responder);
   void MarkAgentGone(const std::string& agent_id, http::Responder responder);
   void ListFiles(const Call& call, api::MediaType type,
                  http::Responder responder);

@@ -9,6 +9,7 @@
 #include "core/master/offers/role_views.h"
 #include "core/master/routing/calls.h"
 #include "core/master/routing/dispatch.h"
+#include "core/master/routing/replies.h"
 #include "core/protocol/api/media.h"
 #include "core/security/auth/view_filter.h"
 #include "io/status_macros.h"
@@ -63,7 +64,7 @@ void Change(OperatorApi& operators, Call::Type type, const Request& request,
     operators.TearDown(call->teardown().framework_id().value(),
                        std::move(responder));
   } else if (type == Call::UPDATE_WEIGHTS) {
-    operators.UpdateWeights(call->update_weights().weight_infos(),
+    operators.UpdateWeights(request, call->update_weights().weight_infos(),
                             std::move(responder));
   } else if (type == Call::SET_QUOTA) {
     operators.SetQuota(call->set_quota().quota_request(), std::move(responder));
@@ -128,8 +129,8 @@ void AddOperatorRoutes(const Context& context, OperatorApi& operators,
       {"*", "/roles", Scope::kLeader,
        "Each role with its weight, quota, resources and frameworks."},
       [&context](Request request, Responder responder) {
-        responder.Send(
-            Response::Json(RolesJson(context, auth::ViewFilter(request))));
+        responder.Send(Response::Json(RolesJson(
+            context, auth::ViewFilter(request), EmbedsStamps(request))));
       });
 }
 

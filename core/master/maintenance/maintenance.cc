@@ -1,5 +1,6 @@
 #include "core/master/maintenance/maintenance.h"
 
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -13,6 +14,7 @@
 #include "core/protocol/api/json.h"
 #include "core/protocol/client/codes.h"
 #include "core/security/auth/view_filter.h"
+#include "io/status_macros.h"
 
 namespace quorate::master {
 namespace {
@@ -31,8 +33,26 @@ absl::Status MissingBody(const Call& call) {
       absl::AsciiStrToLower(Call::Type_Name(call.type())), "' to be present"));
 }
 
+std::string StampOfSchedule(const mesos::v1::maintenance::Schedule& schedule) {
+  return StampOfContent(schedule.SerializeAsString());
+}
+
+std::string ScheduleJson(const mesos::v1::maintenance::Schedule& schedule,
+                         bool with_stamp) {
+  std::string text = api::MessageToJson(schedule);
+  if (with_stamp)
+    text.insert(1, absl::StrCat(R"("stamp":")", StampOfSchedule(schedule), "\"",
+                                schedule.windows().empty() ? "" : ","));
+  return text;
+}
+
 absl::StatusOr<MaintenanceState> Edit(const Call& call,
+                                      const std::optional<std::string>& stamp,
                                       const MaintenanceState& state) {
+  RETURN_IF_ERROR(CheckStamp(stamp, StampOfSchedule(state.schedule()),
+                             "The maintenance schedule",
+                             absl::StrCat("the number of its windows is ",
+                                          state.schedule().windows_size())));
   if (call.type() == Call::START_MAINTENANCE && call.has_start_maintenance()) {
     return WithMachinesDown(state, call.start_maintenance().machines());
   }
@@ -125,17 +145,19 @@ void Maintenance::AddScheduleChanges(Dispatch& dispatch) {
     const char* help;
   } kCalls[] = {
       {Call::UPDATE_MAINTENANCE_SCHEDULE, "/maintenance/schedule",
-       "Replaces the maintenance schedule."},
+       "Replaces the maintenance schedule. Takes `ifVersion`."},
       {Call::START_MAINTENANCE, "/machine/down",
        "Takes scheduled machines down: their agents are shut down and "
        "refused."},
       {Call::STOP_MAINTENANCE, "/machine/up",
        "Brings machines up again and takes them out of the schedule."},
   };
-  const auto change = [this](const Request&, const Call& call, api::MediaType,
-                             Responder responder) {
+  const auto change = [this](const Request& request, const Call& call,
+                             api::MediaType, Responder responder) {
     machines_->Change(
-        [call](const MaintenanceState& state) { return Edit(call, state); },
+        [call, stamp = NamedStamp(request)](const MaintenanceState& state) {
+          return Edit(call, stamp, state);
+        },
         ReplyWithOutcome(std::move(responder)));
   };
   for (const auto& [type, path, help] : kCalls) {
@@ -152,11 +174,12 @@ void Maintenance::AddScheduleViews(Dispatch& dispatch) {
   const auto schedule = [this] {
     return context_.registry->state().maintenance().schedule();
   };
-  dispatch.AddRoute(
-      {"GET", "/maintenance/schedule", Scope::kLeader, kSchedule},
-      [schedule](const Request&, Responder responder) {
-        responder.Send(http::Response::Json(api::MessageToJson(schedule())));
-      });
+  dispatch.AddRoute({"GET", "/maintenance/schedule", Scope::kLeader,
+                     absl::StrCat(kSchedule, " Takes `embed=stamp`.")},
+                    [schedule](const Request& request, Responder responder) {
+                      responder.Send(http::Response::Json(
+                          ScheduleJson(schedule(), EmbedsStamps(request))));
+                    });
   dispatch.AddRoute({"GET", "/maintenance/status", Scope::kLeader, kStatus},
                     [this](const Request&, Responder responder) {
                       responder.Send(http::Response::Json(

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/master/offers/role_views.h"
+#include "core/master/routing/replies.h"
 #include "core/master/state/limits.h"
 #include "core/protocol/client/codes.h"
 #include "core/resources/amount.h"
@@ -113,21 +114,25 @@ void RoleSettings::AwaitAgents() {
 // -----------------------------------------------------------------------------
 // Changes
 
-void RoleSettings::SetWeights(const WeightInfos& infos, OnDone done) {
+void RoleSettings::SetWeights(const WeightInfos& infos, OnDone done,
+                              std::optional<std::string> stamp) {
   absl::StatusOr<registry::UpdateWeights> update = ToUpdate(infos);
   if (!update.ok()) return done(update.status());
-  Enqueue({[this, update = *std::move(update)] { return MakeWeights(update); },
+  Enqueue({[this, update = *std::move(update), stamp = std::move(stamp)] {
+             return MakeWeights(update, stamp);
+           },
            std::move(done)});
 }
 
 void RoleSettings::SetQuotas(const QuotaConfigs& configs, bool force,
-                             OnDone done) {
+                             OnDone done, std::optional<std::string> stamp) {
   absl::StatusOr<registry::UpdateQuotas> update = ToUpdate(configs);
   if (!update.ok()) return done(update.status());
-  Enqueue({[this, update = *std::move(update), force] {
-             return MakeQuotas(update, force);
-           },
-           std::move(done)});
+  Enqueue(
+      {[this, update = *std::move(update), force, stamp = std::move(stamp)] {
+         return MakeQuotas(update, force, stamp);
+       },
+       std::move(done)});
 }
 
 void RoleSettings::AddQuota(const mesos::v1::quota::QuotaRequest& request,
@@ -196,9 +201,14 @@ void RoleSettings::ApplyToAllocator(const registry::Operation& written) {
 // The first change also makes --weights durable, so that no weight that applied
 // until then is lost.
 absl::StatusOr<registry::Operation> RoleSettings::MakeWeights(
-    registry::UpdateWeights update) const {
+    registry::UpdateWeights update,
+    const std::optional<std::string>& stamp) const {
   std::map<std::string, double> weights = WeightsOf(context_);
   for (const Registry::Weight& weight : update.weights()) {
+    const std::string now = DescribeWeight(context_, weight.role());
+    RETURN_IF_ERROR(CheckStamp(stamp, StampOfContent(now),
+                               "The weight of " + weight.role(),
+                               "it is " + (now.empty() ? "1" : now)));
     weights.erase(weight.role());
   }
   size_t count = weights.size();
@@ -224,7 +234,14 @@ absl::StatusOr<registry::Operation> RoleSettings::MakeWeights(
 }
 
 absl::StatusOr<registry::Operation> RoleSettings::MakeQuotas(
-    const registry::UpdateQuotas& update, bool force) const {
+    const registry::UpdateQuotas& update, bool force,
+    const std::optional<std::string>& stamp) const {
+  for (const Registry::Quota& quota : update.quotas()) {
+    const std::string now = DescribeQuota(context_, quota.role());
+    RETURN_IF_ERROR(CheckStamp(stamp, StampOfContent(now),
+                               "The quota of " + quota.role(),
+                               now.empty() ? "it has been removed" : now));
+  }
   RETURN_IF_ERROR(CheckRoom(update));
   if (!force) {
     RETURN_IF_ERROR(client::WithCodes(CheckLimits(update), {"needs-force"}));

@@ -9,6 +9,7 @@
 
 #include <deque>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -36,11 +37,14 @@ class RoleSettings {
   // Gets OK once the change is durable, InvalidArgument if it is invalid, and
   // FailedPrecondition if it would guarantee more than the cluster has. Any
   // other status means that the change was not attempted and may be retried. A
-  // change to several roles is atomic.
+  // change to several roles is atomic. With a `stamp`, each role's weight or
+  // quota must still have it; see routing/replies.h.
   using OnDone = std::function<void(const absl::Status&)>;
-  void SetWeights(const WeightInfos& infos, OnDone done);
+  void SetWeights(const WeightInfos& infos, OnDone done,
+                  std::optional<std::string> stamp = {});
   // `force` skips the checks that depend on the cluster's present state.
-  void SetQuotas(const QuotaConfigs& configs, bool force, OnDone done);
+  void SetQuotas(const QuotaConfigs& configs, bool force, OnDone done,
+                 std::optional<std::string> stamp);
   // The older calls. AddQuota requires that the role has no quota, and
   // RemoveQuota that it has one.
   void AddQuota(const mesos::v1::quota::QuotaRequest& request, OnDone done);
@@ -61,9 +65,11 @@ class RoleSettings {
   void ApplyToAllocator(const registry::Operation& written);
 
   absl::StatusOr<registry::Operation> MakeWeights(
-      registry::UpdateWeights update) const;
+      registry::UpdateWeights update,
+      const std::optional<std::string>& stamp) const;
   absl::StatusOr<registry::Operation> MakeQuotas(
-      const registry::UpdateQuotas& update, bool force) const;
+      const registry::UpdateQuotas& update, bool force,
+      const std::optional<std::string>& stamp) const;
   absl::StatusOr<registry::Operation> MakeNewQuota(
       const registry::UpdateQuotas& update, bool force) const;
   absl::StatusOr<registry::Operation> MakeRemoval(

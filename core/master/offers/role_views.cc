@@ -1,9 +1,15 @@
 #include "core/master/offers/role_views.h"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/json/writer.h"
+#include "core/master/routing/replies.h"
 #include "core/protocol/api/json.h"
+#include "core/resources/amount.h"
 #include "core/resources/resources.h"
 
 namespace quorate::master {
@@ -120,7 +126,6 @@ Quantities Sum(Quantities a, const Quantities& b) {
 
 void WriteRole(JsonWriter& writer, const std::string& name,
                const RoleView& role, const Registry::Quota& quota) {
-  writer.StartObject();
   writer.Key("name").String(name);
   writer.Key("weight").Double(role.weight);
   writer.Key("quota").StartObject();
@@ -136,7 +141,6 @@ void WriteRole(JsonWriter& writer, const std::string& name,
   writer.Key("frameworks").StartArray();
   for (const std::string& id : role.frameworks) writer.String(id);
   writer.EndArray();
-  writer.EndObject();
 }
 
 void AddScalar(const std::string& name, int64_t thousandths, Protos* out) {
@@ -166,7 +170,30 @@ std::map<std::string, RoleView> ViewRoles(const Context& context) {
   return RoleSurvey(context).Take();
 }
 
-std::string RolesJson(const Context& context, const auth::ViewFilter& filter) {
+std::string DescribeQuota(const Context& context, const std::string& role) {
+  const auto& quotas = context.registry->state().quotas();
+  const auto quota = quotas.find(role);
+  if (quota == quotas.end()) return "";
+  std::vector<std::string> bounds;
+  const auto add = [&](const char* kind, const auto& stored) {
+    for (const auto& [name, thousandths] : ToQuantities(stored))
+      bounds.push_back(
+          absl::StrCat(name, kind, ScalarToText(ToScalar(thousandths))));
+  };
+  add(" guarantee ", quota->second.guarantees());
+  add(" limit ", quota->second.limits());
+  std::ranges::sort(bounds);
+  return absl::StrJoin(bounds, ", ");
+}
+
+std::string DescribeWeight(const Context& context, const std::string& role) {
+  const auto weight = WeightsOf(context).find(role);
+  if (weight == WeightsOf(context).end() || weight->second == 1) return "";
+  return json::DoubleToText(weight->second);
+}
+
+std::string RolesJson(const Context& context, const auth::ViewFilter& filter,
+                      bool with_stamps) {
   const auto& quotas = context.registry->state().quotas();
   std::string text;
   JsonWriter writer(&text);
@@ -175,8 +202,15 @@ std::string RolesJson(const Context& context, const auth::ViewFilter& filter) {
   for (const auto& [name, role] : ViewRoles(context)) {
     if (!filter.Role(name)) continue;
     auto quota = quotas.find(name);
-    WriteRole(writer, name, role,
+    WriteRole(writer.StartObject(), name, role,
               quota == quotas.end() ? Registry::Quota() : quota->second);
+    if (with_stamps) {
+      writer.Key("quota_stamp")
+          .String(StampOfContent(DescribeQuota(context, name)));
+      writer.Key("weight_stamp")
+          .String(StampOfContent(DescribeWeight(context, name)));
+    }
+    writer.EndObject();
   }
   writer.EndArray();
   writer.EndObject();

@@ -41,9 +41,14 @@ struct RoleView {
 // Returns every role that has a weight, resources, frameworks or a quota.
 std::map<std::string, RoleView> ViewRoles(const Context& context);
 
+// These are empty for a role without a quota, and for the weight 1. Each text
+// is also the content of a stamp.
+std::string DescribeQuota(const Context& context, const std::string& role);
+std::string DescribeWeight(const Context& context, const std::string& role);
+
 // These return the bodies of /roles, /weights and /quota.
-std::string RolesJson(const Context& context,
-                      const auth::ViewFilter& filter = {});
+std::string RolesJson(const Context& context, const auth::ViewFilter& filter,
+                      bool with_stamps);
 std::string WeightsJson(const Context& context,
                         const auth::ViewFilter& filter = {});
 std::string QuotaJson(const Context& context,

@@ -15,6 +15,7 @@
 #include "absl/strings/strip.h"
 #include "core/base/json/writer.h"
 #include "core/master/routing/protected_changes.h"
+#include "core/master/routing/replies.h"
 #include "core/master/secrets/deleted.h"
 #include "core/master/secrets/delivery.h"
 #include "core/master/secrets/keyring.h"
@@ -97,24 +98,19 @@ std::string StampOfSecret(const Keyring::Secret& secret) {
 absl::Status CheckSecretStamp(
     const Context& context, const Request& request,
     const std::map<std::string, Keyring::Secret>& pending) {
-  const auto named = request.query.find("ifVersion");
-  if (named == request.query.end()) return absl::OkStatus();
   const std::string name = NameInPath(request);
   const auto& stored = context.registry->state().secrets();
   const Keyring::Secret* secret = pending.contains(name)  ? &pending.at(name)
                                   : stored.contains(name) ? &stored.at(name)
                                                           : nullptr;
   const std::string stamp = secret != nullptr ? StampOfSecret(*secret) : "none";
-  if (stamp == named->second) return absl::OkStatus();
   const std::string change =
       secret == nullptr
           ? "it has been deleted"
           : absl::StrCat(absl::StripSuffix(secret->updater(), kAutomaticMark),
                          " has stored a value at ",
                          TimeText(secret->updated()));
-  return client::WithCodes(absl::FailedPreconditionError(absl::StrCat(
-                               name, " has changed meanwhile: ", change)),
-                           {"stale", "version=" + stamp});
+  return CheckStamp(NamedStamp(request), stamp, name, change);
 }
 
 // Checks the name, and the caller's right to change it.
@@ -179,7 +175,8 @@ SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
   add("PUT", "/secrets/*",
       "Stores the body as the secret of this name. With `restore=true` and no "
       "body, undoes its deletion, or returns to the kept value `version`. "
-      "With `automatic=true`, a new secret is deleted once nothing names it.",
+      "With `automatic=true`, a new secret is deleted once nothing names it. "
+      "`ifVersion` takes the listed `stamp`, as in DELETE.",
       &SecretRoutes::Set);
   add("POST", "/secrets/*",
       "Returns the name for the body as an automatic secret: this name, a dot "

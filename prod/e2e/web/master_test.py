@@ -56,6 +56,42 @@ class MasterTest(fixture.TeamsTest):
         self.assertEqual(roles["batch"]["quota"]["limit"],
                          {"cpus": 2, "mem": 200})
 
+    def test_a_stale_weight_is_refused(self) -> None:
+        def weigh(weight: float) -> None:
+            self.ask("PUT", "/weights", [{"role": "heavy", "weight": weight}])
+
+        weigh(2)
+        self.addCleanup(weigh, 1)
+        self.enter("admin")
+        self.walk("openDialog", path="roles", table="Roles", row="heavy",
+                  button="Weight", inputs={"Weight": "4"})
+        weigh(2.5)
+        self.walk("isRefused", verb="Save", text="meanwhile: it is 2.5")
+        self.assertEqual(self.ask("GET", "/weights")[0]["weight"], 2.5)
+        self.walk("closeWith", verb="Save anyway")
+        self.assertEqual(self.ask("GET", "/weights")[0]["weight"], 4)
+        self.assertNotIn("stamp", str(self.ask("GET", "/roles")))
+
+    def test_a_machine_that_was_scheduled_anew_is_not_taken_down(self) -> None:
+        def schedule(start: int) -> None:
+            self.ask("POST", path, {"windows": [{
+                "machine_ids": [{"hostname": "spare.test"}],
+                "unavailability": {"start": {"nanoseconds": start}}}]})
+
+        path = "/maintenance/schedule"
+        schedule(10**18)
+        self.addCleanup(self.ask, "POST", path, {})
+        shown = self.ask("GET", path + "?embed=stamp")["stamp"]
+        self.enter("admin")
+        self.walk("openDialog", path="maintenance", table="Schedule",
+                  row="spare.test", button="Take down")
+        schedule(4 * 10**18)
+        self.walk("isRefused", verb="Take down", text="has changed meanwhile")
+        self.walk("closeWith", verb="Cancel")
+        self.assertEqual(
+            self.request("POST", f"{path}?ifVersion={shown}", {}).status, 409)
+        self.assertEqual(list(self.ask("GET", path)), ["windows"])
+
     def test_a_stale_change_of_a_secret_is_refused(self) -> None:
         path = "/secrets/shop/stale"
         self.ask("PUT", path, b"first")
@@ -85,12 +121,15 @@ class MasterTest(fixture.TeamsTest):
         self.walk("closeWith", verb="Cancel")
         self.walk("seeText", text="Certificates come from " + theirs)
         self.walk("openDialog", path="certificates", button="Turn off")
-        self.walk("closeWith", verb="Turn off")
+        self.ask("PUT", path, {"server": theirs, "email": "c@example.com"})
+        self.walk("isRefused", verb="Turn off", text="contact is c@example.com")
+        self.walk("closeWith", verb="Turn off anyway")
+        self.walk("seeText", text="Automatic HTTPS is off")
 
-    def test_a_reader_sees_no_values_in_the_versions_of_an_app(self) -> None:
+    def test_a_reader_sees_the_definitions_in_the_versions(self) -> None:
         self.enter("shop-reader")
         self.walk("seeText", path="apps/shop/web?tab=versions",
-                  text="The values need the right to deploy")
+                  text="echo shop is open")
 
     def test_a_member_sees_the_output_and_roles_of_only_the_team(self) -> None:
         self.enter("shop-member")

@@ -62,6 +62,8 @@ class StoresTest(demo_fixture.OnDemo):
         self.walk("openSchedule")
         self.shell("mesos volume backup demo/visits --every=6h --keep=30")
         self.walk("scheduleIsStale")
+        self.shell("mesos volume backup demo/visits --every=1h")
+        self.walk("endOfScheduleIsStale")
 
     def test_s3(self):
         self.walk("backUpToStore", repository=self.serve_s3(), keys=S3_KEYS)

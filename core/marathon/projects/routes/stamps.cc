@@ -14,6 +14,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/base/crypto/secret.h"
+#include "core/definitions/spec/id.h"
 #include "core/definitions/spec/one_off.h"
 #include "core/definitions/spec/version.h"
 #include "core/marathon/engine/context/recorder.h"
@@ -31,6 +32,7 @@ namespace {
 
 constexpr char kStampOfNothing[] = "none";
 constexpr char kAcmePattern[] = "/v2/quorate/acme";
+constexpr char kAppsPattern[] = "/v2/apps";
 constexpr size_t kMaxNamedChanges = 5;
 
 std::vector<RunSpecPtr> StampedSpecs(const Call& call, const std::string& id) {
@@ -45,6 +47,25 @@ std::vector<RunSpecPtr> StampedSpecs(const Call& call, const std::string& id) {
   return specs;
 }
 
+std::vector<RunSpecPtr> SpecsListedInBody(const Call& call) {
+  std::vector<RunSpecPtr> specs;
+  for (const json::Value& app : call.body.items()) {
+    RunSpecPtr spec = call.catalog().FindSpec(ResolveId(app["id"].AsString()));
+    if (spec && call.Reads(spec->id)) specs.push_back(std::move(spec));
+  }
+  return specs;
+}
+
+std::string StampOfSpecs(const std::vector<RunSpecPtr>& specs,
+                         const std::string& id) {
+  if (specs.empty()) return kStampOfNothing;
+  Version latest;
+  for (const RunSpecPtr& spec : specs) latest = std::max(latest, spec->version);
+  return specs.front()->id == id
+             ? FormatTimestamp(latest)
+             : absl::StrCat(FormatTimestamp(latest), "_", specs.size());
+}
+
 std::string ChangeOfSpecSince(const Call& call, const RunSpec& spec,
                               Version time) {
   const auto& kept = call.state().FindWorkload(spec.id)->versions;
@@ -54,8 +75,9 @@ std::string ChangeOfSpecSince(const Call& call, const RunSpec& spec,
   return "new definition";
 }
 
-std::string ChangesOfDefinitions(const Call& call, const std::string& stamp) {
-  const std::vector<RunSpecPtr> specs = StampedSpecs(call, call.id);
+std::string ChangesOfDefinitions(const Call& call,
+                                 const std::vector<RunSpecPtr>& specs,
+                                 const std::string& stamp) {
   if (specs.empty()) return "it has been destroyed";
   const std::pair<std::string, std::string> parts = absl::StrSplit(stamp, '_');
   const std::optional<Version> time = ParseTimestamp(parts.first);
@@ -115,15 +137,16 @@ std::pair<std::string, std::string> StampAndChangeOfSchedule(const Call& call) {
                    WithoutPasswords(repository, repository))};
 }
 
-// The stamp of automatic HTTPS is the server that the certificates' list shows.
 std::pair<std::string, std::string> StampAndChangeOfAcme(const Call& call) {
   const auto* issuer = call.ingress.issuer;
-  const std::string server =
-      issuer == nullptr || issuer->stored().orders_paused()
-          ? ""
-          : issuer->stored().settings().server;
-  if (server.empty()) return {kStampOfNothing, "it is off"};
-  return {server, "it is on, with certificates from " + server};
+  const std::string stamp = issuer == nullptr ? "" : issuer->stored().Stamp();
+  if (stamp.empty()) return {kStampOfNothing, "it is off"};
+  const AcmeSettings& settings = issuer->stored().settings();
+  return {stamp,
+          absl::StrCat("it is on, with certificates from ", settings.server,
+                       "; its contact is ", settings.email,
+                       settings.wildcards.empty() ? "" : "; its wildcards are ",
+                       absl::StrJoin(settings.wildcards, ", "))};
 }
 
 std::pair<std::string, std::string> StampAndChange(const Call& call,
@@ -133,23 +156,23 @@ std::pair<std::string, std::string> StampAndChange(const Call& call,
     return {StampOfSource(call, call.id), ChangeOfSource(call)};
   if (pattern == kAcmePattern) return StampAndChangeOfAcme(call);
   const bool is_transfer = absl::StartsWith(pattern, "/v2/quorate/transfers");
-  if (is_transfer && !call.body["settings"]["everySeconds"].is_null())
+  if ((is_transfer &&
+       absl::EqualsIgnoreCase(call.body["kind"].AsString(), "backup")) ||
+      absl::StartsWith(pattern, "/v2/quorate/backup-schedules"))
     return StampAndChangeOfSchedule(call);
   if (is_transfer || absl::StartsWith(pattern, "/v2/quorate/named-volumes"))
     return StampAndChangeOfVolume(call);
-  return {StampOfDefinitions(call, call.id), ChangesOfDefinitions(call, named)};
+  const bool is_list = pattern == kAppsPattern;
+  const std::vector<RunSpecPtr> specs =
+      is_list ? SpecsListedInBody(call) : StampedSpecs(call, call.id);
+  return {StampOfSpecs(specs, is_list ? "" : call.id),
+          ChangesOfDefinitions(call, specs, named)};
 }
 
 }  // namespace
 
 std::string StampOfDefinitions(const Call& call, const std::string& id) {
-  const std::vector<RunSpecPtr> specs = StampedSpecs(call, id);
-  if (specs.empty()) return kStampOfNothing;
-  Version latest;
-  for (const RunSpecPtr& spec : specs) latest = std::max(latest, spec->version);
-  return specs.front()->id == id
-             ? FormatTimestamp(latest)
-             : absl::StrCat(FormatTimestamp(latest), "_", specs.size());
+  return StampOfSpecs(StampedSpecs(call, id), id);
 }
 
 // The hook's secret keeps a reader from trying out values of the variables.
@@ -174,14 +197,17 @@ absl::Status CheckStamp(const Call& call, absl::string_view pattern) {
   const std::optional<std::string> named = call.query.Last("ifVersion");
   if (!named || call.request.method == "GET") return absl::OkStatus();
   const bool is_acme = pattern == kAcmePattern;
-  if (!is_acme && pattern.find("{id}") == pattern.npos)
+  const bool is_list = pattern == kAppsPattern && call.body.is_array();
+  if (!is_acme && !is_list && pattern.find("{id}") == pattern.npos)
     return absl::InvalidArgumentError(
         "ifVersion needs a path that names an app, a pod, a group, a project "
         "or a volume");
   const auto [stamp, change] = StampAndChange(call, pattern, *named);
   if (stamp == *named) return absl::OkStatus();
   return client::WithCodes(absl::FailedPreconditionError(absl::StrCat(
-                               is_acme ? "Automatic HTTPS" : call.id,
+                               is_acme   ? "Automatic HTTPS"
+                               : is_list ? "The list of apps"
+                                         : call.id,
                                " has changed meanwhile: ", change)),
                            {"stale", "version=" + stamp});
 }

@@ -22,8 +22,9 @@ std::string StampOfDefinitions(const Call& call, const std::string& id);
 // pasted file is submitted.
 std::string StampOfSource(const Call& call, const std::string& id);
 
-// Checks ifVersion against the object of the route with this `pattern`. The
-// error says what has changed, and has the present stamp among its codes.
+// Checks ifVersion against the object of the route with this `pattern`. An
+// array of apps has a stamp as if they were a group. The error says what has
+// changed, and has the present stamp among its codes.
 absl::Status CheckStamp(const Call& call, absl::string_view pattern);
 
 }  // namespace quorate::marathon

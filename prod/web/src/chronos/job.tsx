@@ -76,7 +76,7 @@ function Actions({ name, job, busy }: { name: string; job: Job; busy: boolean })
   const needs = right("deploy", name);
   return (
     <>
-      <Button kind="primary" needs={needs} onClick={() => runNow(name)}>
+      <Button kind="primary" needs={needs} onClick={() => runNow(name, job.stamp)}>
         <Icon name="play" /> Run now
       </Button>
       {busy && (

@@ -1,4 +1,4 @@
-import { send } from "../lib/http";
+import { send, withQuery } from "../lib/http";
 import { JOBS, right } from "../lib/rights";
 import { href } from "../lib/route";
 import { Button, perform } from "../ui/actions";
@@ -13,11 +13,12 @@ const DOUBLE_CLICK_MS = 1000;
 const clicked = new Set<string>();
 
 /** Without `ifIdle`, Chronos would record a run that cannot start as missed. */
-export function runNow(name: string): void {
+export function runNow(name: string, ifVersion?: string): void {
   if (clicked.has(name)) return;
   clicked.add(name);
   const release = () => setTimeout(() => clicked.delete(name), DOUBLE_CLICK_MS);
-  perform(send("PUT", `${jobUrl(name)}?ifIdle=true`).finally(release), `Queued a run of ${name}`);
+  const url = withQuery(jobUrl(name), { ifIdle: true, ifVersion });
+  perform(send("PUT", url).finally(release), `Queued a run of ${name}`);
 }
 
 const UNITS: Record<string, string | undefined> = { TS: "s", TM: "min", TH: "h", D: "d" };

@@ -48,7 +48,7 @@ function askToTurnOn(): void {
   });
 }
 
-function askToTurnOff(server?: string): void {
+function askToTurnOff(stamp?: string): void {
   ask({
     title: "Turn off automatic HTTPS?",
     body: (
@@ -62,9 +62,7 @@ function askToTurnOff(server?: string): void {
     done: "Turned off automatic HTTPS",
     forcible: staleness,
     run: (_, anyway) =>
-      ifUnchanged(server, anyway, (ifVersion) =>
-        send("DELETE", withQuery(SETTINGS, { ifVersion })),
-      ),
+      ifUnchanged(stamp, anyway, (ifVersion) => send("DELETE", withQuery(SETTINGS, { ifVersion }))),
   });
 }
 
@@ -89,7 +87,7 @@ export function CertificatesPage() {
     gap: 1000,
   });
   const toggle = data?.server ? (
-    <Button kind="danger" needs={ADMINISTERS} onClick={() => askToTurnOff(data.server)}>
+    <Button kind="danger" needs={ADMINISTERS} onClick={() => askToTurnOff(data.stamp)}>
       Turn off
     </Button>
   ) : (

@@ -341,6 +341,8 @@ export interface CertificateList {
   /** It has none while ordering is off. */
   server?: string;
   wildcards?: string[];
+  /** For `ifVersion=`. */
+  stamp?: string;
   certificates: Certificate[];
 }
 

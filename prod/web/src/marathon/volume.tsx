@@ -108,7 +108,7 @@ function BackupList({ volume, backups }: { volume: Volume; backups?: Backups }) 
         <Button
           kind="small danger"
           needs={NAMES_REPOSITORY}
-          onClick={() => dialogs.askToUnschedule(name)}
+          onClick={() => dialogs.askToUnschedule(name, backups)}
         >
           End schedule
         </Button>

@@ -89,8 +89,14 @@ export function askToBackUp(name: string, known?: Backups): void {
     ),
     verb: "Back up",
     done: "Started the backup",
-    run: (input) =>
-      start(name, { kind: "backup", settings: known ? undefined : repositoryOf(input) }),
+    forcible: staleness,
+    run: (input, anyway) => {
+      if (known) return start(name, { kind: "backup" });
+      // This repository would replace one that another user has chosen since.
+      return ifUnchanged(stampOfSchedule(), anyway, (ifVersion) =>
+        start(name, { kind: "backup", settings: repositoryOf(input) }, ifVersion),
+      );
+    },
   });
 }
 
@@ -150,14 +156,18 @@ export function askToSchedule(name: string, known?: Backups): void {
   });
 }
 
-export function askToUnschedule(name: string): void {
+export function askToUnschedule(name: string, known: Backups): void {
   ask({
     title: `End the scheduled backups of ${name}?`,
     body: <p>The existing backups are kept.</p>,
     verb: "End schedule",
     danger: true,
     done: "Ended the schedule",
-    run: () => send("DELETE", urlOf("backup-schedules", name)),
+    forcible: staleness,
+    run: (_, anyway) =>
+      ifUnchanged(stampOfSchedule(known), anyway, (ifVersion) =>
+        send("DELETE", withQuery(urlOf("backup-schedules", name), { ifVersion })),
+      ),
   });
 }
 

@@ -89,8 +89,8 @@ export function labelTexts(labels: Labels | undefined): string[] {
 }
 
 /** Sends a call of the v1 operator API: call("TEARDOWN", {framework_id}). */
-export function call(type: string, body: object): Promise<void> {
-  return send("POST", "api/v1", { type, [type.toLowerCase()]: body });
+export function call(type: string, body: object, ifVersion?: string): Promise<void> {
+  return send("POST", withQuery("api/v1", { ifVersion }), { type, [type.toLowerCase()]: body });
 }
 
 /** A request that the master passes on to the agent. */

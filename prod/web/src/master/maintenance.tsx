@@ -10,6 +10,7 @@ import { HostName } from "../ui/columns";
 import { Input } from "../ui/fields";
 import { Icon } from "../ui/icons";
 import { Empty, Page, Status, Time } from "../ui/parts";
+import { ifUnchanged, staleness } from "../ui/stale";
 import { Clipped, Column, LocalTable, RemotePage } from "../ui/table";
 import { AgentRow, links, Unavailability } from "./api";
 import {
@@ -32,7 +33,13 @@ interface Window {
   unavailability: Unavailability;
 }
 
+interface Schedule {
+  windows?: Window[];
+  stamp: string;
+}
+
 interface Row {
+  schedule: Schedule;
   machine: Machine;
   name: string;
   state: "scheduled" | "down";
@@ -41,15 +48,15 @@ interface Row {
 }
 
 const SCHEDULE = "maintenance/schedule";
+const STAMPED_SCHEDULE = `${SCHEDULE}?embed=stamp`;
 const SCHEDULES = acl("update_maintenance_schedules");
 const nameOf = ({ hostname = "", ip }: Machine) =>
   [...new Set([hostName(hostname.toLowerCase()), ip])].filter(Boolean).join(" ");
 
-/** The API replaces the whole schedule, so this reads it just before. */
-async function changeSchedule(change: (windows: Window[]) => Window[]): Promise<void> {
-  const { windows = [] } = await get<{ windows?: Window[] }>(SCHEDULE);
+/** The API replaces the whole schedule. */
+function changeSchedule({ windows = [], stamp }: Schedule, change: (all: Window[]) => Window[]) {
   const kept = change(windows).filter((window) => window.machine_ids?.length);
-  await send("POST", SCHEDULE, { windows: kept });
+  return send("POST", withQuery(SCHEDULE, { ifVersion: stamp }), { windows: kept });
 }
 
 /** A schedule that names no agent's machine would do nothing. */
@@ -118,19 +125,20 @@ function askToSchedule(): void {
         start: { nanoseconds: start * 1e6 },
         duration: hours ? { nanoseconds: Math.round(Number(hours) * 3600) * 1e9 } : undefined,
       };
-      await changeSchedule((windows) => withWindow(windows, machines, unavailability));
+      const schedule = await get<Schedule>(STAMPED_SCHEDULE);
+      await changeSchedule(schedule, (windows) => withWindow(windows, machines, unavailability));
     },
   });
 }
 
-function MachineActions({ row: { machine, name, state } }: { row: Row }) {
+function MachineActions({ row: { schedule, machine, name, state } }: { row: Row }) {
   const without = (window: Window) => ({
     ...window,
     machine_ids: window.machine_ids?.filter((other) => nameOf(other) !== name),
   });
   const cancel = () =>
     perform(
-      changeSchedule((all) => all.map(without)),
+      changeSchedule(schedule, (all) => all.map(without)),
       `Unscheduled ${name}`,
     );
   const bringUp = () => perform(send("POST", "machine/up", [machine]), `${name} is up`);
@@ -143,7 +151,11 @@ function MachineActions({ row: { machine, name, state } }: { row: Row }) {
       verb: "Take down",
       danger: true,
       done: `${name} is down`,
-      run: () => send("POST", "machine/down", [machine]),
+      forcible: staleness,
+      run: (_, anyway) =>
+        ifUnchanged(schedule.stamp, anyway, (ifVersion) =>
+          send("POST", withQuery("machine/down", { ifVersion }), [machine]),
+        ),
     });
   return state === "down" ? (
     <Button kind="small" needs={acl("stop_maintenances")} onClick={bringUp}>
@@ -209,27 +221,27 @@ const DRAIN_COLUMNS: Column<Drain>[] = [
   },
 ];
 
-function rowsOf(windows: Window[], down: Machine[]): Row[] {
+function rowsOf(schedule: Schedule, down: Machine[]): Row[] {
   const downNames = new Set(down.map(nameOf));
-  return windows.flatMap(({ machine_ids = [], unavailability: { start, duration } }) =>
-    machine_ids.map((machine) => ({
-      machine,
-      name: nameOf(machine),
-      state: downNames.has(nameOf(machine)) ? "down" : "scheduled",
-      start: start.nanoseconds / 1e9,
-      seconds: duration && duration.nanoseconds / 1e9,
-    })),
+  return (schedule.windows ?? []).flatMap(
+    ({ machine_ids = [], unavailability: { start, duration } }) =>
+      machine_ids.map((machine) => ({
+        schedule,
+        machine,
+        name: nameOf(machine),
+        state: downNames.has(nameOf(machine)) ? "down" : "scheduled",
+        start: start.nanoseconds / 1e9,
+        seconds: duration && duration.nanoseconds / 1e9,
+      })),
   );
 }
 
 export function MaintenancePage() {
   const drains = useLive<DrainReport>(DRAINS, { gap: 500, every: PROGRESS_MS });
-  const schedule = useLive<{ windows?: Window[] }>(SCHEDULE, { gap: 500 });
+  const schedule = useLive<Schedule>(STAMPED_SCHEDULE, { gap: 500 });
   const status = useLive<{ down_machines?: Machine[] }>("maintenance/status", { gap: 500 });
   const rows =
-    schedule.data &&
-    status.data &&
-    rowsOf(schedule.data.windows ?? [], status.data.down_machines ?? []);
+    schedule.data && status.data && rowsOf(schedule.data, status.data.down_machines ?? []);
   const create = (
     <Button kind="primary" needs={SCHEDULES} onClick={askToSchedule}>
       <Icon name="plus" /> Schedule maintenance

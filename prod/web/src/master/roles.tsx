@@ -7,7 +7,7 @@ import { ask, Button } from "../ui/actions";
 import { Input } from "../ui/fields";
 import { Icon } from "../ui/icons";
 import { Empty, Meter, Page } from "../ui/parts";
-import { ifUnchanged, staleError, staleness } from "../ui/stale";
+import { ifUnchanged, NOTHING, staleness } from "../ui/stale";
 import { Clipped, Column, LocalTable } from "../ui/table";
 import { call, RESOURCE_NAMES, ResourceName, RESOURCES } from "./api";
 
@@ -18,6 +18,8 @@ interface Role {
   weight: number;
   frameworks: string[];
   quota: Record<"guarantee" | "limit" | "consumed", Quantities>;
+  quota_stamp: string;
+  weight_stamp: string;
 }
 
 type Bound = "guarantee" | "limit";
@@ -39,38 +41,27 @@ function quantitiesFrom(
   return Object.fromEntries(given.map(([name, value]) => [name, { value }]));
 }
 
-/** It is empty for a role without a quota. */
-const describeQuota = (role?: Role) =>
-  (["guarantee", "limit"] as const)
-    .flatMap((kind) =>
-      Object.entries(role?.quota[kind] ?? {}).map(([name, value]) => `${name} ${kind} ${value}`),
-    )
-    .sort()
-    .join(", ");
+const ROLES = "roles?embed=stamp";
 
-/** UPDATE_QUOTA replaces a role's whole quota and names no version, so the page compares. */
-function saveQuota(input: (name: string) => string, anyway: boolean, shown?: Role) {
+/** UPDATE_QUOTA replaces a role's whole quota, so the edits are applied to the present one. */
+async function saveQuota(input: (name: string) => string, anyway: boolean, shown?: Role) {
   const name = shown?.name ?? input("role");
-  return ifUnchanged(describeQuota(shown), anyway, async (expected, force) => {
-    const { roles } = await get<{ roles: Role[] }>("roles");
-    const current = roles.find((role) => role.name === name);
-    const quota = describeQuota(current);
-    if (quota && !shown) {
-      throw fieldError(
-        "role",
-        "This role already has a quota. Change it with the Quota button in its row.",
-      );
-    }
-    if (quota !== expected) {
-      throw staleError(`The quota of ${name} has changed meanwhile: ${quota || "none"}`, quota);
-    }
-    const config = {
-      role: name,
-      guarantees: quantitiesFrom(input, "guarantee", shown, current),
-      limits: quantitiesFrom(input, "limit", shown, current),
-    };
-    return call("UPDATE_QUOTA", { force, quota_configs: [config] });
-  });
+  const { roles } = await get<{ roles: Role[] }>(ROLES);
+  const current = roles.find((role) => role.name === name);
+  const config = {
+    role: name,
+    guarantees: quantitiesFrom(input, "guarantee", shown, current),
+    limits: quantitiesFrom(input, "limit", shown, current),
+  };
+  if (!shown && current && current.quota_stamp !== NOTHING) {
+    throw fieldError(
+      "role",
+      "This role already has a quota. Change it with the Quota button in its row.",
+    );
+  }
+  await ifUnchanged(shown?.quota_stamp ?? NOTHING, anyway, (ifVersion, force) =>
+    call("UPDATE_QUOTA", { force, quota_configs: [config] }, ifVersion),
+  );
 }
 
 function askForQuota(role?: Role): void {
@@ -101,7 +92,7 @@ function askForQuota(role?: Role): void {
   });
 }
 
-function askForWeight({ name, weight }: Role): void {
+function askForWeight({ name, weight, weight_stamp }: Role): void {
   ask({
     title: `Weight of ${name}`,
     body: (
@@ -116,8 +107,11 @@ function askForWeight({ name, weight }: Role): void {
     ),
     verb: "Save",
     done: "Saved the weight",
-    run: (input) =>
-      call("UPDATE_WEIGHTS", { weight_infos: [{ role: name, weight: Number(input("weight")) }] }),
+    forcible: staleness,
+    run: (input, anyway) => {
+      const body = { weight_infos: [{ role: name, weight: Number(input("weight")) }] };
+      return ifUnchanged(weight_stamp, anyway, (stamp) => call("UPDATE_WEIGHTS", body, stamp));
+    },
   });
 }
 
@@ -187,7 +181,7 @@ const COLUMNS: Column<Role>[] = [
 ];
 
 export function RolesPage() {
-  const { data, error } = useLive<{ roles: Role[] }>("roles", { gap: 1000 });
+  const { data, error } = useLive<{ roles: Role[] }>(ROLES, { gap: 1000 });
   const create = (
     <Button kind="primary" needs={acl("update_quotas")} onClick={() => askForQuota()}>
       <Icon name="plus" /> Set a quota

@@ -30,10 +30,6 @@ export async function ifUnchanged<T>(
   }
 }
 
-/** The page's own refusal, for a route that takes no `ifVersion`. */
-export const staleError = (message: string, current: string) =>
-  new HttpError(message, 409, undefined, ["stale", VERSION_CODE + current]);
-
 /** For `forcible`: what has changed, if that is why the server has refused. */
 export function staleness(error: HttpError): string | undefined {
   return error.hasCode("stale") ? `${error.message.replace(/^job/, "The job")}.` : undefined;
