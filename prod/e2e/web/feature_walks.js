@@ -154,8 +154,7 @@ export const featureWalks = {
   async readVersions({ reader }) {
     await as(reader, "projects/shop?tab=versions&version=1", async (second) => {
       await second.locator("summary").getByText("web").click();
-      await see("The values need the right to deploy", second);
-      assert.doesNotMatch(await second.locator("main").textContent(), /hush/);
+      await see(/hush/, second);
       assert.equal(await second.getByRole("link", { name: "Edit" }).count(), 0);
     });
   },
@@ -311,6 +310,15 @@ export const featureWalks = {
     await press("Schedule anyway", dialog);
     await see(/Every 12/, card("Backups"));
     await card("Backups").getByText("30", { exact }).waitFor();
+    await press("End schedule");
+  },
+
+  async endOfScheduleIsStale() {
+    await press("End schedule", dialog);
+    await see("every 3600 seconds", dialog);
+    await shoot("stale end of a schedule");
+    await press("End schedule anyway", dialog);
+    await main.getByRole("button", { name: "End schedule" }).waitFor({ state: "detached" });
   },
 
   async backupFails() {

@@ -138,6 +138,7 @@ export const truthWalks = {
     for (const path of queue.values()) {
       await show(path);
       const program = sections[path.split(/[/?]/)[0]];
+      await shoot(`admin ${shapeOf(path)}`);
       pages.set(path, { program, none: await texts(".empty.none strong") });
       for (const next of await exits()) {
         if (next && !queue.has(shapeOf(next))) queue.set(shapeOf(next), next);
@@ -200,6 +201,9 @@ export const truthWalks = {
         ...(await falseNones(path)),
         ...(await main.getByText(healthy).allInnerTexts()),
       ];
+      // A page may repeat the name in its own address.
+      if (user.startsWith("shop") && !path.includes("pay"))
+        wrong.push(...((await main.innerText()).match(/.*\bpay\b.*/g) ?? []));
       if (wrong.length > 0) faults.push(`${path}: ${wrong.join(", ")}`);
       const [first] = await texts(".card");
       if (first?.startsWith(NOT_ALLOWED)) refused.add(path);

@@ -2,7 +2,7 @@ import { diffLines } from "diff";
 import * as format from "../lib/format";
 import { withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
-import { right, useMay } from "../lib/rights";
+import { right } from "../lib/rights";
 import { useParam } from "../lib/route";
 import { ask, Button } from "../ui/actions";
 import { Blank, Card, Status, Tabs, When } from "../ui/parts";
@@ -51,8 +51,6 @@ function Changes({
   previous,
 }: Props & { version: string; previous?: string }) {
   const [mode, setMode] = useParam("diff", "change");
-  const needs = right("deploy", id);
-  const showsValues = useMay(needs);
   const isRollback = mode === "rollback" && version !== current;
   const base = isRollback ? current : previous;
   const after = useLive<Definition>(urls.version(kind, id, version), { gap: Infinity });
@@ -89,7 +87,7 @@ function Changes({
       />
       {definition && version !== current && (
         <div class="actions">
-          <Button needs={needs} onClick={rollBack}>
+          <Button needs={right("deploy", id)} onClick={rollBack}>
             Roll back to this version
           </Button>
         </div>
@@ -100,13 +98,7 @@ function Changes({
   return (
     <Card tools={tools}>
       <When loaded={{ data: ready ? definition : undefined, error: after.error ?? before.error }}>
-        {(data) =>
-          showsValues ? (
-            <Diff before={before.data} after={data} />
-          ) : (
-            <Blank title="The values need the right to deploy" />
-          )
-        }
+        {(data) => <Diff before={before.data} after={data} />}
       </When>
     </Card>
   );

@@ -240,7 +240,7 @@ function SourceForm({ edited, opened }: { edited?: string; opened?: Settings }) 
             <Input
               name="variables"
               label="Variables"
-              hint="They replace ${NAME} in the file. Write NAME=VALUE on each line, as in a .env file. The project's readers can fetch the values from its services, so keep passwords in secrets."
+              hint="They replace ${NAME} in the file. Write NAME=VALUE on each line, as in a .env file. The project's readers see each value that a service's definition gets, so keep passwords in secrets."
               initial={opened?.variables}
               lines={2}
               wide

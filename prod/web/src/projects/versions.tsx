@@ -1,7 +1,7 @@
 import * as format from "../lib/format";
 import { withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
-import { right, useMay } from "../lib/rights";
+import { right } from "../lib/rights";
 import { useParam } from "../lib/route";
 import { Project, ProjectList, ProjectVersion } from "../marathon/answers";
 import { Definition, forcible, urls, withoutVersion } from "../marathon/api";
@@ -71,8 +71,6 @@ function askToRollBack(
 function Changes({ history, chosen }: { history: Project; chosen: ProjectVersion }) {
   const [mode, setMode] = useParam("diff", "change");
   const needs = right("deploy", history.id);
-  // The definitions have the values of the variables, which a source shows only to these users.
-  const showsValues = useMay(needs);
   const find = (number?: number) => history.versions.find(({ version }) => version === number);
   const current = find(history.version);
   const isRollback = mode === "rollback" && chosen !== current;
@@ -125,11 +123,7 @@ function Changes({ history, chosen }: { history: Project; chosen: ProjectVersion
           <summary>
             <strong>{baseName(id)}</strong> <span class="muted">{effect}</span>
           </summary>
-          {showsValues ? (
-            <Diff before={before} after={after} />
-          ) : (
-            <Blank title="The values need the right to deploy" />
-          )}
+          <Diff before={before} after={after} />
         </details>
       ))}
     </Card>
