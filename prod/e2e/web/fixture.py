@@ -5,6 +5,7 @@ import getpass
 import json
 import os
 import pathlib
+import select
 import ssl
 import subprocess
 import unittest
@@ -15,6 +16,9 @@ from prod.e2e.harness.harness import (
     HOST, RUNFILES, await_true, free_base_port, new_folder)
 from prod.local import cluster as local
 from prod.local import http_client
+
+# Each step of a walk has a limit too, but a promise or a loop has none.
+WALK_SECONDS = 900
 
 
 class WalkTest(unittest.TestCase):
@@ -32,13 +36,24 @@ class WalkTest(unittest.TestCase):
             stdin=subprocess.PIPE, stdout=subprocess.PIPE,
             env={**os.environ, "NODE_PATH": str(modules),
                  "HOME": str(cls.folder)})
-        cls.addClassCleanup(cls.browser.communicate)
+        cls.addClassCleanup(cls.close_browser)
+
+    @classmethod
+    def close_browser(cls) -> None:
+        try:
+            cls.browser.communicate(timeout=60)
+        finally:
+            cls.browser.kill()  # Chromium ends when its pipe closes.
 
     def walk(self, name: str, **arguments: Any) -> None:
         """Runs a function of walks.js."""
         assert self.browser.stdout is not None
         print(json.dumps({"walk": name, **arguments}), file=self.browser.stdin,
               flush=True)
+        if not select.select([self.browser.stdout], [], [], WALK_SECONDS)[0]:
+            # Its late answer would be taken for that of the next walk.
+            self.browser.kill()
+            self.fail(f"{name} has not ended within {WALK_SECONDS} seconds")
         failure = json.loads(self.browser.stdout.readline())
         if failure is not None:
             self.fail(failure)
