@@ -274,6 +274,18 @@ SCENARIO(Backups, CancellingTheRestoreOfOneReplicaCancelsAll) {
   EXPECT_NOW(s.Rows() == "old1new1,old2new2");
 }
 
+SCENARIO(Backups, ATransferIsCancelledByItsServiceOrProject) {
+  RowSite s(world);
+  s.Deploys(kTwoReplicas, kVolumeOfEach);
+  s.fate = [] { return sim::TaskFate::kIsSlow; };
+  for (const std::string name : {"/kiosk/db", "/kiosk"}) {
+    s.Does(absl::StrCat("volume backup /kiosk/rows-1 --detach", kToBucket));
+    s.Does("volume cancel " + name);
+    world.RunFor(1min);
+    s.Fails("volume cancel " + name, "No transfer");
+  }
+}
+
 SCENARIO(Backups, AServiceServesWhileATransferWaitsForAJob) {
   RowSite s(world);
   s.Deploys("environment: {N: '1'}", "{}",

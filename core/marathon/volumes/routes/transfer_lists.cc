@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/definitions/spec/id.h"
+#include "core/definitions/spec/named_mounts.h"
 #include "core/definitions/spec/version.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/volumes/parts.h"
@@ -54,9 +55,20 @@ void WriteTransfer(const records::Transfer& t, answers::Transfer& out) {
   if (t.has_stopped_seconds()) out.set_stopped_seconds(t.stopped_seconds());
 }
 
-bool IsAbout(const records::Transfer& transfer, const std::string& id) {
-  return transfer.volume() == id || transfer.service() == id ||
-         transfer.scope() == id;
+// The id of the call is that of a volume, a service or a project.
+std::vector<const records::Transfer*> TransfersOf(const Call& call) {
+  const bool is_volume = !SeriesOf(call.state(), call.id).empty();
+  const RunSpecPtr service = call.catalog().FindSpec(call.id);
+  std::vector<const records::Transfer*> found;
+  for (const auto& [number, each] : call.volumes.transfers.all()) {
+    if (call.Reads(each.volume()) &&
+        (each.volume() == call.id || each.service() == call.id ||
+         each.scope() == call.id ||
+         (!is_volume && (IsWithin(each.volume(), call.id) ||
+                         (service && UsesVolume(*service, each.volume()))))))
+      found.push_back(&each);
+  }
+  return found;
 }
 
 void WriteBackups(const Call& call, const std::string& key,
@@ -114,26 +126,18 @@ http::Response TransferList(
 }
 
 http::Response ListTransfers(const Call& call) {
-  const bool is_volume = !SeriesOf(call.state(), call.id).empty();
-  std::vector<const records::Transfer*> found;
-  for (const auto& [number, each] : call.volumes.transfers.all()) {
-    if (call.Reads(each.volume()) &&
-        (IsAbout(each, call.id) ||
-         (!is_volume && IsWithin(each.volume(), call.id))))
-      found.push_back(&each);
-  }
-  return TransferList(call, found);
+  return TransferList(call, TransfersOf(call));
 }
 
 http::Response CancelTransfers(const Call& call) {
   const absl::Status allowed =
       call.caller.Check(rights::Right::kAdminister, call.id);
   if (!allowed.ok()) return ErrorResponse(allowed);
-  std::vector<const records::Transfer*> cancelled;
-  for (const auto& [number, each] : call.volumes.transfers.all()) {
-    if (IsAbout(each, call.id) && !each.has_finished_at())
-      cancelled.push_back(&each);
-  }
+  std::vector<const records::Transfer*> cancelled = TransfersOf(call);
+  std::erase_if(cancelled, [&](const records::Transfer* each) {
+    return each->has_finished_at() ||
+           !call.caller.Check(rights::Right::kAdminister, each->volume()).ok();
+  });
   // The restores of a service's replicas end together.
   for (const records::Transfer* each : cancelled) {
     if (!each->has_finished_at()) call.volumes.transfers.Cancel(*each);
