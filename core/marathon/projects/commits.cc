@@ -438,13 +438,18 @@ void Commits::OnFilesOfUser(const std::string& id) {
   Save(id, source);
 }
 
-// An earlier end of the pause would let a commit supersede the start.
+// An earlier end of the pause would let a commit supersede the start. A start
+// that is rolled back may leave services stopped, so its rollback decides.
 void Commits::OnDeploymentEnded(const DeploymentPlan& plan) {
+  if (!context_.state.outcomes.back().rollback_id.empty()) return;
   for (const auto& [service, entry] : plan.change->specs) {
     const RunSpecPtr now = context_.state.catalog.FindSpec(service);
-    if (entry.before && entry.before->instances == 0 && now &&
-        now->instances > 0 && !HasStoppedService(ProjectOf(now)))
-      SetPaused(ProjectOf(now), false);
+    if (!now || now->instances == 0) continue;
+    const std::string project = ProjectOf(now);
+    const bool was_stopped = (entry.before && entry.before->instances == 0) ||
+                             (!plan.rollback_of.empty() &&
+                              projects_.Get(project).stopped.contains(service));
+    if (was_stopped && !HasStoppedService(project)) SetPaused(project, false);
   }
 }
 
