@@ -87,6 +87,7 @@ constexpr SwarmRun kRuns[] = {
      "rounds=2,key-rotations=3,setting-changes=3,"
      "lost-majorities=3,address-changes=3"},
     {"Swarm.Hosts", "rounds=4,lost-majorities=0,address-changes=2,restores=1"},
+    {"Swarm.Commands", "command-1=18"},
     {"Swarm.Storage",
      "fault-phase-ms=60000,operator-reserve=200,drain=50,"
      "reactivate=300"},

@@ -56,11 +56,17 @@ std::string WithHost(Model& m, const char* text) {
 }
 
 bool TakeAction(Model& m, const char* action) {
-  if (absl::ascii_islower(*action))
-    return m.Succeeds(WithHost(m, action), "password");
+  const io::Instant began = m.now();
+  if (absl::ascii_islower(*action)) {
+    const Exit exit = m.Run(WithHost(m, action), "password");
+    m.checks.WhenCalm(
+        "an entry that was added exists", began,
+        !m.was_refused || m.stack.faults.lasting() || m.IsObstructed(),
+        exit.output);
+    return exit.status.ok();
+  }
   const std::vector<std::string> parts =
       absl::StrSplit(action, absl::MaxSplits(' ', 2));
-  const io::Instant began = m.now();
   m.Note(action);
   const absl::Status status =
       m.stack.mesos

@@ -38,6 +38,18 @@ bool MayHaveCopies(Model& m, const Project& project) {
          });
 }
 
+void MayAwaitRun(Model& m, const Project& project) {
+  const auto job = project.state.find(kScheduled);
+  if (job == project.state.end() || !project.ReleaseOf(job->second).reads_db ||
+      !m.Has("awaits a run", 70))
+    return;
+  const auto has_just_begun = [&, since = m.now()] {
+    const Instances::List runs = m.stack.instances.Running(project.JobName());
+    return !runs.empty() && runs.back()->started >= since;
+  };
+  m.stack.world.RunUntil(has_just_begun, kPeriod);
+}
+
 std::string AnyForce(Model& m) { return m.Chance(30) ? " --force" : ""; }
 
 std::vector<std::string> ListedBackups(Model& m, const Volume& volume) {
@@ -73,7 +85,10 @@ bool BackUpOnce(Model& m) {
   if (volume == nullptr) return false;
   // A schedule would remember --stop, and then stop the service at any time.
   const bool stops = m.Chance(25) && m.stack.plan.at("step-schedule") == 0;
-  if (stops) m.Disturb(volume->app);
+  if (stops) {
+    MayAwaitRun(m, m.ProjectOf(volume->app));
+    m.Disturb(volume->app);
+  }
   // Without a pause, two volumes would be of different moments.
   const char* const method = stops ? " --stop"
                              : !volume->has_log && m.Has("live", 15)

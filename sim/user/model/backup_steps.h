@@ -24,6 +24,8 @@ bool IsSound(Model& m, const Volume& volume);
 bool IsLatestClear(const Volume& volume);
 // Whether one replica may stand for the others.
 bool MayHaveCopies(Model& m, const Project& project);
+// Lets the next command meet a run of a job that has a volume, if there is one.
+void MayAwaitRun(Model& m, const Project& project);
 std::string AnyForce(Model& m);
 bool MayHaveSchedules(Model& m);
 

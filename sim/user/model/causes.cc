@@ -70,14 +70,18 @@ bool Failure::LacksHosts() const {
              std::ssize(m.stack.product.cluster.agents());
 }
 
-// An upgrade or a rollback is not judged by the services that it leaves alone.
+// An upgrade or a rollback is not judged by a service that it leaves alone, if
+// that has worked and no other service needs it.
 bool Failure::ConcernsApp() const {
   const Project& project = m.ProjectOf(app);
+  const std::string name = NameOf(app);
   if (!command.Is("deploy|rollback") || project.requests.size() != 1 ||
-      project.open_commands > 1 || app != project.IdOf(NameOf(app)) ||
+      project.open_commands > 1 || app != project.IdOf(name) ||
       project.commits.empty() || project.is_group)
     return true;
-  return project.requests.front().services.contains(NameOf(app));
+  return project.requests.front().services.contains(name) || name == "db" ||
+         IsOneShot(name) || project.changing.contains(name) ||
+         project.history.rules.HasFailed(name);
 }
 
 bool IsHindered(const Failure& f) {
@@ -88,7 +92,8 @@ bool IsHindered(const Failure& f) {
 
 bool LacksInstances(const Failure& f) {
   return f.HadFault() || f.NeedsLost() ||
-         f.Saw({Condition::kOtherWork, Condition::kDefect});
+         (f.Saw({Condition::kOtherWork, Condition::kDefect}) &&
+          f.ConcernsApp());
 }
 
 bool LacksHost(const Failure& f) { return f.HadFault() || f.NeedsLost(); }

@@ -7,6 +7,7 @@
 #include "sim/user/model/files.h"
 #include "sim/user/model/history.h"
 #include "sim/user/model/observation.h"
+#include "sim/user/model/steps.h"
 
 namespace quorate::sim::stack::model {
 namespace {
@@ -177,7 +178,7 @@ std::string DrawFlags(Model& m, const Project& project,
   std::string flags = m.overlaps() ? " --detach" : "";
   if (m.Chance(project.open_commands > 0 ? 50 : 15 * m.Knob("force")) ||
       request.forces)
-    flags += " --force";
+    flags += absl::StrContains(request.line, "--force") ? "" : " --force";
   if ((request.line.starts_with("deploy") ||
        request.line.starts_with("rollback")) &&
       project.MayDropMount(request.effect) && (m.is_careful() || m.Chance(70)))
@@ -216,6 +217,18 @@ Exit Send(Model& m, Project& project, Request& request) {
   }
   if (!own->is_lost) project.requests.erase(own);
   return exit;
+}
+
+// A command that has not done all of its work leaves instances of two releases.
+void MayLookAtMixture(Model& m, const Project& project,
+                      const Request& request) {
+  if (project.is_group || request.commits == 0 || !m.checks.is_calm() ||
+      !m.Has("mixture", m.Knob("steps-laws")))
+    return;
+  for (const std::string& name : request.services) {
+    const Instances::List live = m.programs.Live(project.IdOf(name));
+    if (!live.empty() && !IsOneShot(name)) return ReadContainers(m, *live[0]);
+  }
 }
 
 // The user skips the verification of some correct files, and is then promised
@@ -269,6 +282,8 @@ bool Apply(Model& m, Project& project, Request request) {
                     ToString(project.state), " instead of ",
                     ToString(predicted));
   }
+  if (!exit.status.ok() || exit.held() || m.overlaps())
+    MayLookAtMixture(m, project, request);
   if (m.overlaps() || !Observe(m, project) || !exit.status.ok() ||
       exit.held() || !is_alone)
     return false;

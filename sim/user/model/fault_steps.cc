@@ -240,8 +240,8 @@ void CheckEditOfWrittenUpload(Model& m, const Project& project,
 void DeployBesideWrittenUpload(Model& m, Project& project,
                                const Instance& writer) {
   const std::string name = NameOf(writer.app);
-  if (!IsSound(m, project) || IsOptional(name) ||
-      project.state.at(name).replicas != 1 || m.stack.faults.lasting())
+  if (m.stack.faults.lasting() || !IsSound(m, project) || IsOptional(name) ||
+      !project.state.contains(name) || project.state.at(name).replicas != 1)
     return;
   State file = project.state;
   const int former = project.ContainerOf(file.at(name)).container;

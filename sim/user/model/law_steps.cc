@@ -75,7 +75,10 @@ bool TakeDownAndDeploy(Model& m, Project& project) {
 
 bool GoThereAndBack(Model& m) {
   Project* const project = AnyServingProject(m);
+  // Without web, a migration would be an ordinary service.
   if (project == nullptr || project->is_group ||
+      (project->state.contains(kMigration) &&
+       !project->state.contains("web")) ||
       std::ranges::any_of(project->state, [&](const auto& each) {
         return !project->steady.contains(each.first);
       }))
@@ -140,9 +143,9 @@ void KillLeader(Model& m, const std::vector<Server*>& servers, Server* leader) {
 
 // Names what does not work yet, or returns "".
 std::string FindUnrepaired(Model& m, const std::set<std::string>& apps) {
-  if (m.AskMaster("/state-summary").is_null()) return "no master answers";
+  if (std::string missing = FindUnconnected(m); !missing.empty())
+    return missing;
   if (m.Ask("/v2/deployments").is_null()) return "no Marathon answers";
-  if (m.stack.product.chronos.Leader() == nullptr) return "no Chronos leads";
   for (const std::string& app : apps) {
     const Project& project = m.ProjectOf(app);
     if (std::ssize(m.programs.Live(app)) <

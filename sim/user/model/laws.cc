@@ -9,7 +9,6 @@
 #include "absl/strings/str_split.h"
 #include "core/marathon/state/state.h"
 #include "core/protocol/client/causes.h"
-#include "sim/user/model/backup_steps.h"
 #include "sim/user/model/causes.h"
 #include "sim/user/model/phases.h"
 #include "sim/user/model/records.h"
@@ -29,9 +28,7 @@ struct Invocation {
 // The manual says that each run of these has an effect.
 bool ActsEachTime(const CommandLine& command) {
   if (command.Is("rollback")) return command.argument.empty();
-  return command.Is(
-             "restart|replace|run|backup|volume backup|user passwd|user set|"
-             "team set") ||
+  return command.Is("restart|replace|run|backup|volume backup|user passwd") ||
          command.Has("--in=") ||
          (command.Is("follow") && command.Has("--now")) ||
          command.Has("--backup=") || command.Has("--copy=") ||
@@ -41,7 +38,7 @@ bool ActsEachTime(const CommandLine& command) {
 bool HasDryRun(const CommandLine& command) {
   return command.Is(
              "deploy|rollback|scale|restart|stop|start|down|delete|replace|"
-             "rebalance") &&
+             "rebalance|volume delete") &&
          !command.Has("--dry-run");
 }
 
@@ -129,9 +126,8 @@ class Baseline {
 
   void Require(const char* law, const Exit& exit) const {
     if (!m_.checks.IsCalmSince(time_)) return;
-    const std::string keys =
-        ChangedKeys(records_, AllRecords(m_.stack),
-                    MayHaveSchedules(m_) || m_.Knob("steps-expiry") != 0);
+    const std::string keys = ChangedKeys(records_, AllRecords(m_.stack),
+                                         m_.Knob("steps-expiry") != 0);
     m_.checks.Always(
         law, keys.empty() && m_.stack.instances.last_change() == last_process_,
         exit.command, " changes ", keys.empty() ? "a process" : keys, "\n",
@@ -210,7 +206,9 @@ Exit RunUnderLaws(Model& m, const std::string& line, const std::string& input,
     before->Require("a dry run changes nothing", *dry);
   }
   m.ambush.Prepare(call.command.Is("drain"));
+  const bool was_alone = !m.overlaps();
   const Exit exit = Execute(m, call);
+  if (was_alone && m.overlaps()) return exit;  // A second user has worked.
   if (dry) CheckAgreement(m, *dry, exit);
   if (before && (IsRefusal(exit) || call.command.Has("--dry-run")))
     before->Require("a refused command changes nothing", exit);

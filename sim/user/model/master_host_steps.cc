@@ -129,6 +129,7 @@ bool RestoreCluster(Model& m) {
                               m.HasVariant("floating address", 30) &&
                               SetFloatingAddress(m);
   const auto parts = ReadBackup(m, cli::RestoreKind::kAgentsAlive);
+  m.WorkAlone();  // The model cannot take back what the restore would lose.
   MayMoveVolume(m);
   ReleaseLastingFault(m);
   const bool had_faults = m.stack.faults.active();

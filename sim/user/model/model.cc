@@ -192,7 +192,8 @@ Exit Model::Type(const std::string& line, RunOptions options) {
   for (const char* word : {"volume", "drain", "replace"})
     has_transfers |= line.starts_with(word);
   options.user = is_authorized() ? kAdministrator : kStranger;
-  if (!has_second_user_ && !is_careful()) awaited_command_ = line;
+  if (!has_second_user_ && !is_careful() && !turn_.is_alone)
+    awaited_command_ = line;
   const Exit exit = stack.mesos.Run(line, options);
   awaited_command_.clear();
   step_.Begin(absl::StrCat(

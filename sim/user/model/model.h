@@ -81,6 +81,10 @@ class Model {
   // Makes the choices and commands of one step independent of all others. A
   // careful user has all rights, and waits for each command.
   void BeginStep(std::unique_ptr<io::Random> random, bool is_careful);
+  // The further commands of this step have --detach.
+  void StopWaiting() { turn_.overlaps = true; }
+  // No second user meets them.
+  void WorkAlone() { turn_.is_alone = true; }
   // A second user takes `steps` while the command of this step waits.
   void Interject(const std::function<void()>& steps);
 
@@ -218,6 +222,7 @@ class Model {
     bool is_careful = true;
     bool overlaps = false;
     bool is_authorized = true;
+    bool is_alone = false;
   };
 
   Exit Remember(Exit exit);

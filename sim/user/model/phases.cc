@@ -27,36 +27,10 @@ bool HasMajority(Model& m, const std::vector<Server*>& servers) {
 
 // Names a program that is not lost and does not yet work, or returns "".
 std::string FindUnrecovered(Model& m) {
-  Product& product = m.stack.product;
-  const Faults& faults = m.stack.faults;
-  for (const Node* node : product.nodes) {
-    if (!faults.IsLost(*node) && !node->running()) return node->name();
+  for (const Node* node : m.stack.product.nodes) {
+    if (!m.stack.faults.IsLost(*node) && !node->running()) return node->name();
   }
-  MasterNode* const master = product.cluster.Leader();
-  if (master == nullptr || faults.IsLost(*master)) return "no master leads";
-  for (const FrameworkHostGroup* group :
-       {&product.marathon, &product.chronos}) {
-    if (HasMajority(m, group->instances()) &&
-        (group->Leader() == nullptr || faults.IsLost(*group->Leader())))
-      return group->instances()[0]->options().name + " has no leader";
-  }
-  for (AgentNode* agent : product.cluster.agents()) {
-    const master::Agent* const known =
-        master->role()->cluster().FindAgent(agent->id());
-    if (!faults.IsLost(*agent) &&
-        (known == nullptr || !known->connected() || agent->role() == nullptr ||
-         !agent->role()->registered()))
-      return agent->name() + " is not registered";
-  }
-  std::set<std::string> connected;
-  const json::Value all = m.AskMaster("/state-summary");
-  for (const json::Value& each : all["frameworks"].items()) {
-    if (each["connected"].AsBool()) connected.emplace(each["name"].AsString());
-  }
-  return connected.size() <
-                 (HasMajority(m, product.chronos.instances()) ? 2 : 1)
-             ? "a framework is not subscribed"
-             : "";
+  return FindUnconnected(m);
 }
 
 // Ends the episodes and the curable defects.
@@ -271,6 +245,36 @@ std::string FindIdleSchedule(Model& m, io::Instant since) {
 }
 
 }  // namespace
+
+std::string FindUnconnected(Model& m) {
+  Product& product = m.stack.product;
+  const Faults& faults = m.stack.faults;
+  MasterNode* const master = product.cluster.Leader();
+  if (master == nullptr || faults.IsLost(*master)) return "no master leads";
+  for (const FrameworkHostGroup* group :
+       {&product.marathon, &product.chronos}) {
+    if (HasMajority(m, group->instances()) &&
+        (group->Leader() == nullptr || faults.IsLost(*group->Leader())))
+      return group->instances()[0]->options().name + " has no leader";
+  }
+  for (AgentNode* agent : product.cluster.agents()) {
+    const master::Agent* const known =
+        master->role()->cluster().FindAgent(agent->id());
+    if (!faults.IsLost(*agent) &&
+        (known == nullptr || !known->connected() || agent->role() == nullptr ||
+         !agent->role()->registered()))
+      return agent->name() + " is not registered";
+  }
+  std::set<std::string> connected;
+  const json::Value all = m.AskMaster("/state-summary");
+  for (const json::Value& each : all["frameworks"].items()) {
+    if (each["connected"].AsBool()) connected.emplace(each["name"].AsString());
+  }
+  return connected.size() <
+                 (HasMajority(m, product.chronos.instances()) ? 2 : 1)
+             ? "a framework is not subscribed"
+             : "";
+}
 
 void SetUp(Model& m) {
   m.Run("alerts add alertmanager http://alerts.test");

@@ -9,10 +9,14 @@
 #ifndef QUORATE_SIM_USER_MODEL_PHASES_H_
 #define QUORATE_SIM_USER_MODEL_PHASES_H_
 
+#include <string>
+
 #include "sim/user/model/model.h"
 
 namespace quorate::sim::stack::model {
 
+// Names a leader, an agent or a framework that is missing, or returns "".
+std::string FindUnconnected(Model& m);
 // Deploys the first projects.
 void SetUp(Model& m);
 // Gives a drawn party a fault that lasts until the next checkpoint.

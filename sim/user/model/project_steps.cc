@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/cluster/stack/kiosk.h"
+#include "sim/user/model/advice.h"
 #include "sim/user/model/history.h"
 #include "sim/user/model/steps.h"
 
@@ -367,6 +368,64 @@ bool Regret(Model& m) {
   return true;
 }
 
+// Returns null unless a drawn Compose project is sound, and has both services.
+Project* AnySoundProject(Model& m, const std::string& name) {
+  Project& project = m.AnyProject();
+  return !project.is_group && m.is_authorized() && IsSound(m, project) &&
+                 project.steady.contains("db") &&
+                 project.steady.contains(name) &&
+                 project.state.contains("db") && project.state.contains(name)
+             ? &project
+             : nullptr;
+}
+
+// A service fails so often that it stays down, and the user works on another.
+bool OutliveService(Model& m) {
+  const std::string name = m.OneOf<std::string>({"api", "web"});
+  Project* const project = AnySoundProject(m, name);
+  if (project == nullptr || m.overlaps()) return false;
+  State file = project->state;
+  CompleteFile(m, *project, file);
+  EditInPlace(m, *project, file, name);
+  project->releases.at(file.at(name).release).restart = "on-failure:3";
+  if (!Deploy(m, *project, file)) return true;
+  m.Note(project->IdOf(name) + " crashes until it stays down");
+  project->ailing.insert(name);
+  m.Disturb(project->IdOf(name));
+  for (int i = 0; i < 5; ++i, m.stack.world.RunFor(3s)) {
+    for (const Instance* each : m.programs.Live(project->IdOf(name))) {
+      if (each->host->up() && Kiosk::AgentOf(*each).running())
+        Kiosk::Crash(*each);
+    }
+  }
+  Renew(m, *project, file, "db");
+  if (Deploy(m, *project, file) && m.Chance(50)) RollBackProject(m, *project);
+  return true;
+}
+
+// A forced command meets an upgrade of two services, which is then undone.
+bool JoinUpgrade(Model& m) {
+  const std::string name = m.OneOf<std::string>({"api", "web"});
+  Project* const project = AnySoundProject(m, name);
+  if (project == nullptr) return false;
+  State file = project->state;
+  for (const std::string& each : {name, std::string("db")})
+    Renew(m, *project, file, each);
+  CompleteFile(m, *project, file);
+  m.StopWaiting();
+  Deploy(m, *project, file);
+  const std::string id = m.OneOf<std::string>({name, "db"});
+  if (m.Chance(50) && !IsSingle(id, project->ReleaseOf(file.at(id))) &&
+      project->state == file) {
+    Scale(m, *project, id, file.at(id).replicas % 3 + 1, /*forces=*/true);
+  } else {
+    RestartService(m, *project,
+                   "restart --no-pull --force " + project->IdOf(id));
+  }
+  RollBackProject(m, *project);
+  return true;
+}
+
 bool RollBackToNamedVersion(Model& m) {
   Project& project = m.AnyProject();
   json::Value::Array versions = VersionsOf(m, project);
@@ -386,15 +445,17 @@ bool RollBackToNamedVersion(Model& m) {
 
 }  // namespace
 
-bool Scale(Model& m, Project& project, const std::string& name, int count) {
-  return Apply(
-      m, project,
-      Predicted({absl::StrCat("scale ", project.IdOf(name), " ", count),
-                 [=](State& state) {
-                   if (state.contains(name)) state[name].replicas = count;
-                 },
-                 {name}},
-                [=](auto& rules) { return rules.Scale(name, count); }));
+bool Scale(Model& m, Project& project, const std::string& name, int count,
+           bool forces) {
+  Request request = {absl::StrCat("scale ", project.IdOf(name), " ", count),
+                     [=](State& state) {
+                       if (state.contains(name)) state[name].replicas = count;
+                     },
+                     {name}};
+  request.forces = forces;
+  return Apply(m, project, Predicted(request, [=](auto& rules) {
+                 return rules.Scale(name, count);
+               }));
 }
 
 bool Stop(Model& m, Project& project) {
@@ -486,6 +547,8 @@ std::vector<Step> ProjectSteps() {
       {"step-edit-policy", 2, EditPolicy},
       {"step-mistype-port", 3, MistypePort},
       {"step-regret", 3, Regret},
+      {"step-outlive", 2, OutliveService},
+      {"step-join-upgrade", 3, JoinUpgrade},
       {"step-delete", 2, DeleteService},
       {"step-promote", 10,
        [](Model& m) { return PromoteCanaries(m, m.AnyProject()); }}};

@@ -201,6 +201,10 @@ class Reading {
 
 }  // namespace
 
+void ReadContainers(Model& m, const Instance& process) {
+  Reading(m, process, /*cuts_power=*/false).Containers();
+}
+
 bool ReadFromProcess(Model& m, bool cuts_power) {
   const Instance* const process = m.AnyProcess();
   if (process == nullptr || !m.is_authorized()) return false;

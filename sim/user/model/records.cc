@@ -5,11 +5,15 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/coordination/registry/registrar.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/marathon.h"
+#include "core/marathon/projects/source.pb.h"
 #include "core/marathon/volumes/parts.h"
+#include "core/master/accounts/registry_accounts.h"
+#include "glog/logging.h"
 
 namespace quorate::sim::stack::model {
 namespace {
@@ -17,22 +21,39 @@ namespace {
 // The servers note what they observe, and what they have been asked.
 constexpr char kObservations[] =
     "marathon/instance: marathon/workload: marathon/revisions: "
-    "marathon/source: marathon/files: marathon/history marathon/restored "
+    "marathon/files: marathon/history marathon/restored "
     "marathon/unrecorded: chronos/state/ chronos/history chronos/orphan/ "
     "chronos/run/ chronos/notification/ master/master master/admitted "
     "master/frameworks "
     "master/network/problem/ master/network/change/ "
     "master/network/webhook-queue/ master/network/operation/ "
     "marathon/operation:";
-// Schedules and short retentions change these.
-constexpr char kScheduledWork[] =
-    "marathon/transfer: marathon/backups: marathon/copy: "
-    "marathon/reservation:";
+// The backups of a schedule change these, and an expiry changes the copies.
+constexpr char kTransfers[] = "marathon/transfer: marathon/backups:";
+constexpr char kCopies[] = "marathon/copy: marathon/reservation:";
 
 bool IsAmong(const char* prefixes, const std::string& key) {
   return std::ranges::any_of(
       std::vector<absl::string_view>(absl::StrSplit(prefixes, ' ')),
       [&](absl::string_view each) { return absl::StartsWith(key, each); });
+}
+
+bool HasSchedule(const Records& records) {
+  return std::ranges::any_of(records, [](const auto& each) {
+    marathon::records::BackupPlan plan;
+    return IsAmong("marathon/backups: marathon/backup-scope:", each.first) &&
+           plan.ParseFromString(each.second) &&
+           plan.settings().every_seconds() > 0;
+  });
+}
+
+// Each poll rewrites the record of a source, but not its settings.
+std::string SettingsOfSource(const std::string& record) {
+  marathon::records::Source source;
+  CHECK(source.ParseFromString(record));
+  return absl::StrJoin(
+      {source.repository(), source.branch(), source.path(), source.variables()},
+      "\n");
 }
 
 // Leaves out times and ciphertexts, which differ whenever an entry is written.
@@ -122,23 +143,33 @@ Records AllRecords(Stack& stack) {
        {std::pair("marathon/", &stack.product.marathon),
         std::pair("chronos/", &stack.product.chronos)}) {
     if (const store::State* const stored = DurableRecordsOf(*group)) {
-      for (const auto& [key, value] : *stored) records[prefix + key] = value;
+      for (const auto& [key, value] : *stored)
+        records[prefix + key] =
+            key.starts_with("source:") ? SettingsOfSource(value) : value;
     }
   }
-  if (const registry::RegistryState* const registry = RegistryOf(stack))
+  if (const registry::RegistryState* const registry = RegistryOf(stack)) {
     AddRegistry(registry->ToProto(), records);
+    // Their revision counts the requests.
+    rights::Accounts accounts = master::ReadAccounts(*registry);
+    accounts.clear_revision();
+    records[absl::StrCat("master/network/", master::kAccountsKey)] =
+        accounts.SerializeAsString();
+  }
   return records;
 }
 
 std::string ChangedKeys(const Records& before, const Records& after,
-                        bool has_schedules) {
+                        bool volumes_expire) {
+  const bool has_schedule = HasSchedule(before) || HasSchedule(after);
   std::vector<Records::value_type> changed;
   std::ranges::set_symmetric_difference(before, after,
                                         std::back_inserter(changed));
   std::string keys;
   for (const auto& [key, value] : changed) {
     if (!IsAmong(kObservations, key) &&
-        !(has_schedules && IsAmong(kScheduledWork, key)))
+        !(has_schedule && IsAmong(kTransfers, key)) &&
+        !((has_schedule || volumes_expire) && IsAmong(kCopies, key)))
       absl::StrAppend(&keys, key, " ");
   }
   return keys;

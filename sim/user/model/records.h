@@ -37,7 +37,7 @@ Records AllRecords(Stack& stack);
 // The keys that differ, or "". It leaves out the kinds of records that change
 // without a command, so a new kind counts unless records.cc lists it.
 std::string ChangedKeys(const Records& before, const Records& after,
-                        bool has_schedules);
+                        bool volumes_expire);
 
 }  // namespace quorate::sim::stack::model
 

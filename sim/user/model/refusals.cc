@@ -88,8 +88,7 @@ bool HasObject(Model& m, const CommandLine& command) {
   if (state == nullptr || command.scope.empty() || command.scope == "/news/")
     return false;
   if (command.Is("volume cancel"))
-    return m.data.volumes.contains(command.subject) &&
-           m.evidence.Now({Condition::kTransfer}, command.subject);
+    return m.evidence.Now({Condition::kTransfer}, command.subject);
   if (!command.verb.starts_with("volume") &&
       !absl::StrContains(command.subject, '-'))
     return HasService(m, *state, command);

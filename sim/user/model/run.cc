@@ -27,21 +27,22 @@ struct Subject {
   bool suits_second_user = false;
 };
 
-constexpr Subject kSubjects[] = {{"projects", 90, ProjectSteps, true},
-                                 {"volumes", 60, VolumeSteps, true},
-                                 {"secrets", 25, SecretSteps, true},
-                                 {"jobs", 25, JobSteps, true},
-                                 {"faults", 70, FaultSteps},
-                                 {"hosts", 40, HostSteps, true},
-                                 {"masters", 20, MasterHostSteps},
-                                 {"reverts", 10, RevertSteps},
-                                 {"users", 25, UserSteps},
-                                 {"administration", 40, AdminSteps, true},
-                                 {"mistakes", 80, MistakeSteps, true},
-                                 {"cluster backups", 25, ClusterBackupSteps},
-                                 {"commits", 30, CommitSteps, true},
-                                 {"zookeeper", 100, ZooKeeperSteps},
-                                 {"laws", 60, LawSteps}};
+constexpr Subject kSubjects[] = {
+    {"projects", 90, ProjectSteps, true},
+    {"volumes", 60, VolumeSteps, true},
+    {"secrets", 25, SecretSteps, true},
+    {"jobs", 25, JobSteps, true},
+    {"faults", 70, FaultSteps},
+    {"hosts", 40, HostSteps, true},
+    {"masters", 20, MasterHostSteps},
+    {"reverts", 10, RevertSteps},
+    {"users", 25, UserSteps, true},
+    {"administration", 40, AdminSteps, true},
+    {"mistakes", 80, MistakeSteps, true},
+    {"cluster backups", 25, ClusterBackupSteps, true},
+    {"commits", 30, CommitSteps, true},
+    {"zookeeper", 100, ZooKeeperSteps},
+    {"laws", 60, LawSteps}};
 
 bool IsNoFault(const Subject& subject) { return subject.steps != FaultSteps; }
 
@@ -99,7 +100,7 @@ void LetSecondUserWork(Model& m, Pairs& pairs) {
   if (m.awaited_command().empty() || m.overlaps() ||
       !m.Has("second user", m.Knob("steps-second-user")) ||
       !std::ranges::all_of(m.projects, has_arrived) ||
-      !(m.awaited_command().starts_with("drain") ||
+      !(CommandLine(m, m.awaited_command()).Is("drain|rebalance|replace|run") ||
         m.evidence.Now({kDeployment, kTransfer},
                        CommandLine(m, m.awaited_command()).scope)))
     return;

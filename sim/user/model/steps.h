@@ -65,7 +65,8 @@ void UseWhatWasKept(Model& m);
 
 // The phases and the laws use these parts of the steps. The results of the
 // first five are those of Apply.
-bool Scale(Model& m, Project& project, const std::string& name, int count);
+bool Scale(Model& m, Project& project, const std::string& name, int count,
+           bool forces = false);
 bool Stop(Model& m, Project& project);
 bool Start(Model& m, Project& project);
 bool TakeDown(Model& m, Project& project);
@@ -79,6 +80,8 @@ bool CrashAnyProcess(Model& m, bool is_agent_sound);
 // result. With `cuts_power`, the host of that process loses its power
 // meanwhile.
 bool ReadFromProcess(Model& m, bool cuts_power);
+// Runs `mesos ps` for the service of that process, and checks its rows.
+void ReadContainers(Model& m, const Instance& process);
 // Restores a drawn backup or kept copy, and returns to a drawn version.
 void RedeemData(Model& m);
 void RedeemVersion(Model& m);

@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/crypto/secret.h"
+#include "core/protocol/client/causes.h"
 #include "core/security/auth/access_token.h"
 #include "sim/user/model/reports.h"
 #include "sim/user/model/steps.h"
@@ -48,6 +49,9 @@ bool EndAccountStep(Model& m) {
 // A command that has failed may still take effect.
 Exit ChangeAccount(Model& m, const std::string& line) {
   Exit exit = m.Run(line);
+  if (m.is_authorized() && m.account.is_in_team.has_value())
+    m.checks.Always("a user or a team that was added exists",
+                    !exit.codes.contains(client::kNotFoundCode), exit.output);
   if (!exit.status.ok()) m.account.is_in_team.reset();
   return exit;
 }

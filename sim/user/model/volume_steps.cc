@@ -406,6 +406,7 @@ bool RestoreAfterLoss(Model& m) {
 bool Move(Model& m) {
   Volume* const volume = m.AnyVolume();
   if (volume == nullptr) return false;
+  MayAwaitRun(m, m.ProjectOf(volume->app));
   const bool was_sound = IsSound(m, *volume);
   const Instance& before = *volume->writer;
   const bool ran = HasWriter(m, *volume);

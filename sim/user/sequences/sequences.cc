@@ -98,6 +98,20 @@ void StopOrStart(Site& site) {
                             : site.Run("stop site", site.expected.Stop());
 }
 
+// The file still asks for a replica of api.
+void UpgradeBesideLastingStop(Site& site) {
+  if (!Serves(site) || !site.expected.Has("api") ||
+      site.expected.services.at("api").replicas == 0 ||
+      site.expected.HasCommitUnderWay())
+    return;
+  site.Run("stop --keep-stopped site/api", specification::kSucceeded);
+  UpgradeWeb(site);
+  if (!site.stack.instances.Running("/site/api").empty())
+    site.stack.transcript.Fail("a deployment ends a lasting stop");
+  site.Run("start site/api", specification::kSucceeded);
+  site.Run("restart site/api site/web", specification::kSucceeded);
+}
+
 void DeleteApi(Site& site) {
   site.Run("delete site/api", site.expected.Delete("api"));
 }
@@ -172,8 +186,11 @@ constexpr void (*kCommands[])(Site&) = {UpgradeWeb,
                                         LosePortToOtherProject,
                                         PushTwoCommits,
                                         PushBrokenCommit,
-                                        UpgradeDbAndBreakWeb};
+                                        UpgradeDbAndBreakWeb,
+                                        UpgradeBesideLastingStop};
 constexpr uint64_t kCommandCount = std::size(kCommands);
+// The later commands are sequences themselves, and are only drawn.
+constexpr uint64_t kEnumerated = 17;
 
 constexpr const char* kCommandKnobs[] = {
     "command-1", "command-2",  "command-3",  "command-4",
@@ -184,9 +201,9 @@ constexpr const char* kCommandKnobs[] = {
 
 Plan EnumerateThreeCommands(uint64_t seed) {
   Plan plan;
-  for (int i = 0; i < 3; ++i, seed /= kCommandCount)
-    plan.Add({kCommandKnobs[i], Plan::Kind::kOption, 1 + seed % kCommandCount,
-              0, kCommandCount});
+  for (int i = 0; i < 3; ++i, seed /= kEnumerated)
+    plan.Add({kCommandKnobs[i], Plan::Kind::kOption, 1 + seed % kEnumerated, 0,
+              kCommandCount});
   return plan;
 }
 
