@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/base/json/copy.h"
 #include "scenarios/scenario.h"
 #include "scenarios/stack/built_blog.h"
 #include "scenarios/stack/kiosk_site.h"
@@ -185,7 +186,7 @@ SCENARIO(Habits, CommandsTakeServicesAsInCompose) {
   s.Runs("130");
   s.Does("start");
   s.Runs("133");
-  s.Does("stop web wroker", {"wroker"}, 1);
+  s.Does("stop web wroker", {"the project shop has no service 'wroker'"}, 1);
   s.Does("scale web=1 web=2", {"named twice"}, 1);
   s.Runs("133");
 
@@ -313,6 +314,67 @@ SCENARIO(Habits, ACommandNamesTheDeploymentInItsWayOrWaitsForIt) {
   s.Does("deploy --queue",
          {"/shop/web; waiting for it\nupdate /shop/web", "succeeded"});
   s.Does("history", {"current from 1: /shop/web web:2"});
+}
+
+SCENARIO(Habits, AQueuedScalingDoesNotRestoreAPodThatWasRolledBack) {
+  HabitSite s(world);
+  const auto deploy = [&](const std::string& command, const char* flags) {
+    s.stack.mesos.files["/pod.json"] = absl::StrCat(
+        R"({"id": "/pod", "containers": [{"name": "main", "resources": )",
+        R"({"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": ")", command,
+        R"("}}}]})");
+    s.Does(absl::StrCat("deploy /pod.json ", flags));
+  };
+  const auto stored = [&] {
+    return s.stack.mesos.Marathon({.target = "/v2/pods/pod"})
+        .value_or(json::Value());
+  };
+  const auto command = [&] { return json::ToText(stored()["containers"]); };
+  deploy("sleep 1000000", "");
+  deploy("sleep 3; exit 1", "--detach");
+  s.Has(command(), {"exit 1"});
+  s.Does("scale pod 2 --queue", {"waiting for it", "succeeded"});
+  s.Lacks(command(), {"exit 1"});
+  EXPECT_NOW(stored()["scaling"]["instances"].AsInt() == 2);
+
+  deploy("sleep 2000000", "--detach");
+  s.Does("restart pod --queue", {"waiting for it", "succeeded"});
+  s.Has(command(), {"sleep 2000000"});
+}
+
+SCENARIO(Habits, AQueuedCommandCopiesNothingFromAFailedDeployment) {
+  HabitSite s(world);
+  const auto labels = [&] {
+    return json::ToText(s.stack.mesos.Marathon({.target = "/v2/apps/shop/web"})
+                            .value_or(json::Value())["app"]["labels"]);
+  };
+  s.Write(s.Service("web", "1", "pull_policy: always"));
+  s.Does("deploy");
+  auto& image = s.stack.product.remote.images["registry.test/web:1"];
+  s.Write(s.Service("web", "1",
+                    "pull_policy: always, labels: [broken=yes], entrypoint: "
+                    "[/bin/sh, -c, 'sleep 3; exit 1']"));
+  s.Does("deploy --detach");
+  s.Has(labels(), {"broken"});
+  image.layers.emplace_back("second");
+  s.Does(
+      "restart web --queue",
+      {"waiting for it", " image: registry.test/web:1@sha256:", "succeeded"});
+  s.Lacks(labels(), {"broken"});
+
+  // Without --pull, a deployment keeps the digest of the deployed service.
+  s.Write(s.Service("web", "1"));
+  s.Does("deploy");
+  const std::string digest =
+      HabitSite::After(labels(), "digest=").substr(0, 40);
+  image.layers.emplace_back("third");
+  s.Write(
+      s.Service("web", "1", "entrypoint: [/bin/sh, -c, 'sleep 3; exit 1']"));
+  s.Does("deploy --pull --detach");
+  s.Lacks(labels(), {digest});
+  s.Write(s.Service("web", "1", "environment: {A: b}"));
+  s.Does("deploy --queue", {"waiting for it", "succeeded"});
+  s.Has(labels(), {digest});
 }
 
 SCENARIO(Habits, ARestartSaysThatTheFilesHaveChanged) {

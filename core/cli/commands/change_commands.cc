@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -126,21 +128,38 @@ constexpr char kNothingChanged[] = "dry run: nothing was changed";
                          options, paused_jobs));
 }
 
-[[noreturn]] void ReplacePod(Session& session, const Workload& app,
-                             const json::Value& definition,
-                             const DeployOptions& options) {
-  // The definition is a copy, which must not undo the work that it waits for.
-  const std::string query =
-      options.queue == true
-          ? absl::StrCat("?ifVersion=", definition["version"].AsString(), "&")
-          : "?";
-  SubmitChange(session, app, "PUT", query, json::ToText(definition), options);
+// A request that copies stored state would undo the changes since, such as the
+// rollback that it has waited for. So `make` then reads that state again. No
+// value if it finds nothing to do.
+std::optional<DeployResult> RunOnCurrentState(
+    Session& session, DeployOptions options,
+    const std::function<std::optional<DefinitionFile>(DeployOptions&)>& make) {
+  for (;;) {
+    DeployOptions own = options;
+    const std::optional<DefinitionFile> request = make(own);
+    if (!request) return std::nullopt;
+    if (!options.began) options.began = session.clock().Now();
+    DeployResult result = RunDeployment(session, *request, own);
+    if (result.kind != DeployResult::Kind::kOutdated) return result;
+  }
 }
 
-json::Value StoredPod(Session& session, const Workload& pod) {
-  return session
-      .Check(session.AskMarathon<client::Definition>({.target = pod.Path()}))
-      .source;
+[[noreturn]] void EditPod(
+    Session& session, const Workload& pod, const DeployOptions& options,
+    const std::function<json::Value(const json::Value&)>& edit) {
+  const auto make = [&](DeployOptions&) {
+    const json::Value stored =
+        session
+            .Check(
+                session.AskMarathon<client::Definition>({.target = pod.Path()}))
+            .source;
+    return DefinitionFile{
+        .target = pod.Path() + "?",
+        .body = json::ToText(edit(stored)),
+        .ids = {pod.id},
+        .copied_version = std::string(stored["version"].AsString())};
+  };
+  ExitWith(session, *RunOnCurrentState(session, options, make));
 }
 
 [[noreturn]] void SetInstances(
@@ -148,8 +167,9 @@ json::Value StoredPod(Session& session, const Workload& pod) {
     const DeployOptions& options,
     const std::vector<std::string>& paused_jobs = {}) {
   if (app.is_pod()) {
-    ReplacePod(session, app, WithInstances(StoredPod(session, app), instances),
-               options);
+    EditPod(session, app, options, [&](const json::Value& stored) {
+      return WithInstances(stored, instances);
+    });
   }
   SubmitChange(session, app, "PATCH", "?",
                absl::StrCat("{\"instances\":", instances, "}"), options,
@@ -172,37 +192,54 @@ std::vector<std::string> PausedJobsOf(Session& session, const Workload& app) {
   return {};
 }
 
-// Returns the ids that it has upgraded, which need no further restart. Exits if
-// that fails or, unless `always_returns`, if they are all that run.
-std::vector<std::string> UpgradeMovedTags(Session& session,
-                                          const std::vector<std::string>& ids,
-                                          DeployOptions options,
-                                          bool with_stopped = false,
-                                          bool always_returns = false) {
-  if (ids.empty()) return {};
-  const MovedTags moved = FindMovedTags(
-      session, std::string(marathon::ParentId(ids.front())), ids, with_stopped);
-  if (moved.apps.empty()) return {};
+// Leaves out the services in `told`, and adds the others to it.
+void AnnounceLostFiles(Session& session, const MovedTags& moved, bool dry_run,
+                       std::set<std::string>& told) {
+  const size_t known = told.size();
   for (const std::string& id : moved.losing_files) {
+    if (!told.insert(id).second) continue;
     session.Progress(Printable(absl::StrCat(
         "data: ", id,
         ": Its tag has moved, so it starts without the files that it has "
         "written outside volumes; --no-pull keeps the image and the files.")));
   }
-  if (!moved.losing_files.empty() && !options.dry_run)
+  if (told.size() > known && !dry_run)
     RequireConsent(session, "Those files will be lost.");
-  DefinitionFile file{.target = "/v2/apps?partialUpdate=true&",
-                      .body = json::ToText(json::Value(moved.apps))};
-  for (const json::Value& app : moved.apps)
-    file.ids.emplace_back(app["id"].AsString());
-  const bool is_last = moved.covers_all && !always_returns;
-  options.detach &= is_last;  // The restart of the others must follow.
-  // These labels are a copy, which would undo the work that it has waited for.
-  options.queue.reset();
-  const DeployResult result = RunDeployment(session, file, options);
-  if (result.kind != DeployResult::Kind::kSucceeded || is_last)
-    ExitWith(session, result);
-  return file.ids;
+}
+
+// Returns the ids that it has upgraded, which need no further restart. Exits if
+// that fails or, unless `always_returns`, if they are all that run.
+std::vector<std::string> UpgradeMovedTags(Session& session,
+                                          const std::vector<std::string>& ids,
+                                          const DeployOptions& options,
+                                          bool with_stopped = false,
+                                          bool always_returns = false) {
+  if (ids.empty()) return {};
+  std::set<std::string> told;
+  std::vector<std::string> upgraded;
+  bool is_last = false;
+  const auto make = [&](DeployOptions& own) -> std::optional<DefinitionFile> {
+    const MovedTags moved =
+        FindMovedTags(session, std::string(marathon::ParentId(ids.front())),
+                      ids, with_stopped);
+    if (moved.apps.empty()) return std::nullopt;
+    AnnounceLostFiles(session, moved, options.dry_run, told);
+    upgraded.clear();
+    for (const json::Value& app : moved.apps)
+      upgraded.emplace_back(app["id"].AsString());
+    is_last = moved.covers_all && !always_returns;
+    own.detach &= is_last;  // The restart of the others must follow.
+    return DefinitionFile{.target = "/v2/apps?partialUpdate=true&",
+                          .body = json::ToText(json::Value(moved.apps)),
+                          .ids = upgraded,
+                          .copied_version = absl::StrCat(moved.latest_version,
+                                                         "_", upgraded.size())};
+  };
+  const auto result = RunOnCurrentState(session, options, make);
+  if (!result) return {};
+  if (result->kind != DeployResult::Kind::kSucceeded || is_last)
+    ExitWith(session, *result);
+  return upgraded;
 }
 
 void ExceptFromRestart(Session& session, const std::string& project,
@@ -587,10 +624,10 @@ QUORATE_RESTARTED_AT.
     }
     SubmitChange(session, app, "POST", "/restart?", "", flags.options());
   }
-  ReplacePod(session, app,
-             WithLabel(StoredPod(session, app), "QUORATE_RESTARTED_AT",
-                       marathon::FormatTimestamp(session.clock().WallNow())),
-             flags.options());
+  EditPod(session, app, flags.options(), [&](const json::Value& stored) {
+    return WithLabel(stored, "QUORATE_RESTARTED_AT",
+                     marathon::FormatTimestamp(session.clock().WallNow()));
+  });
 }
 
 void Stop(Session& session) {

@@ -296,11 +296,13 @@ void ComposeDeploy::InspectCluster() {
   compose::ClusterState& cluster = options_.cluster;
   const auto group = session_.AskMarathon<compose::DeployedProject>(
       {.target = "/v2/groups/" + compose::IdSegment(project_.name)});
+  cluster.project.apps.clear();
   if (!absl::IsNotFound(group.status()))
     cluster.project.apps = session_.Check(group).apps;
   const auto volumes = session_.Check(session_.AskMarathon<answers::VolumeList>(
       {.target = "/v2/quorate/volumes"}));
   cluster.volumes.emplace();
+  cluster.volume_agents.clear();
   for (const answers::Volume& volume : volumes.volumes()) {
     // An import that has not ended has these two copies, and no data.
     if (volume.reason() == volumes::kAwaitsImport ||
@@ -501,7 +503,11 @@ std::vector<Definition> ComposeDeploy::Definitions() {
 std::vector<Definition> ComposeDeploy::Build(bool dry_run) {
   builds_.Run(translation_, dry_run);
   // A build can take long enough for others to change the project.
-  if (!options_.built.empty()) InspectCluster();
+  return options_.built.empty() ? Definitions() : TranslateAgain();
+}
+
+std::vector<Definition> ComposeDeploy::TranslateAgain() {
+  InspectCluster();
   return Definitions();
 }
 
@@ -572,9 +578,9 @@ void ComposeDeploy::PlacePins() {
   }
 }
 
-std::vector<std::string> ComposeDeploy::Prepare(const DefinitionFile& request,
-                                                const DeployOptions& options,
-                                                const ImportDirectory& import) {
+std::optional<std::vector<std::string>> ComposeDeploy::Prepare(
+    const DefinitionFile& request, const DeployOptions& options,
+    const ImportDirectory& import) {
   RequireCommitOnBranch(session_);
   const auto ask_master = [&](const http::Request& question) -> json::Value {
     return session_.Check(AskThroughFailover(session_, question));
@@ -602,17 +608,18 @@ std::vector<std::string> ComposeDeploy::Prepare(const DefinitionFile& request,
   const bool only_renews = !moves_marathon_ && missing.empty() &&
                            translation_.placed_volumes.empty() &&
                            !has_imports();
-  if (only_renews && translation_.secrets.empty()) return {};
+  std::vector<std::string> warnings;
+  if (only_renews && translation_.secrets.empty()) return warnings;
   const DeployResult trial = PreviewSilently(session_, request, options);
+  if (trial.kind == DeployResult::Kind::kOutdated) return std::nullopt;
   if (trial.kind == DeployResult::Kind::kError)
     session_.Because(trial.codes).Fail(trial.message);
-  if (only_renews && trial.dry_run["changes"].items().empty()) return {};
+  if (only_renews && trial.dry_run["changes"].items().empty()) return warnings;
   has_consent_ = HasTwoWriters(trial.dry_run);
   if (has_consent_ && session_.shell().Confirm(
                           absl::StrCat(absl::StrJoin(trial.warnings, "\n"),
                                        "\n", kTwoWritersQuestion)) == false)
     session_.Fail("nothing was changed");
-  std::vector<std::string> warnings;
   if (moves_marathon_) warnings.push_back(MoveMarathon(session_));
   store_secrets();
   PlacePins();

@@ -44,6 +44,8 @@ class ComposeDeploy {
   // Builds and pushes the images, and returns the definitions that use them.
   // A dry run builds nothing, and assumes that the images have not changed.
   std::vector<Definition> Build(bool dry_run);
+  // Returns the same as Build, for the cluster as it is now.
+  std::vector<Definition> TranslateAgain();
   // The one request that deploys the project. `services` are the result of
   // Build, with their files packed.
   DefinitionFile Request(std::vector<Definition> services,
@@ -51,10 +53,10 @@ class ComposeDeploy {
   // Makes the changes that must precede `request`, unless Marathon refuses its
   // dry run: moves Marathon off a published port, stores secrets, ties services
   // to the agents with their host paths, and imports directories. Returns the
-  // warnings that it has printed.
-  std::vector<std::string> Prepare(const DefinitionFile& request,
-                                   const DeployOptions& options,
-                                   const ImportDirectory& import = nullptr);
+  // warnings that it has printed, or nothing if the request is outdated.
+  std::optional<std::vector<std::string>> Prepare(
+      const DefinitionFile& request, const DeployOptions& options,
+      const ImportDirectory& import = nullptr);
   // Prepare has asked the question that the deployment would ask.
   bool has_consent() const { return has_consent_; }
   bool has_imports() const { return !translation_.imports.empty(); }

@@ -40,12 +40,15 @@ answers::Lookup UnansweredLookup(const std::string& name, const char* state) {
   return result;
 }
 
-// Repeats the request until no result is pending.
+// Repeats the request until no result is pending. Lookups with the same `word`
+// share their answers; by default, the word is new.
 std::vector<answers::Lookup> AwaitLookup(
     Session& session, const std::string& path,
-    std::map<std::string, json::Value> open, bool is_optional = false) {
-  const std::string target =
-      absl::StrCat(path, "?lookup=", session.environment().random().Uuid());
+    std::map<std::string, json::Value> open, bool is_optional = false,
+    const std::string& word = "") {
+  const std::string target = absl::StrCat(
+      path,
+      "?lookup=", word.empty() ? session.environment().random().Uuid() : word);
   const io::Instant began = session.clock().Now();
   std::vector<answers::Lookup> results;
   bool has_said = false;
@@ -201,35 +204,36 @@ bool IsRefusedImage(Session& session, const std::string& group,
   return AskRegistry(session, group, image).state() == "refused";
 }
 
+// Only Marathon knows which groups have the same logins, so each group asks,
+// and all under one word. They are sorted by image, because Marathon soon
+// forgets an answer that nobody asks for.
 void CheckImagesOfJobs(Session& session, std::vector<Definition>& definitions) {
-  // Only a refusal holds for just one group, whose team may lack a login.
-  std::set<std::string> settled;
-  std::map<std::pair<std::string, std::string>, answers::Lookup> by_group;
+  std::map<std::pair<std::string, std::string>, std::vector<Definition*>> jobs;
   for (Definition& job : definitions) {
-    const std::string name(job.value["container"]["image"].AsString());
-    if (job.kind != Definition::Kind::kJob || name.empty() ||
-        settled.contains(name) || session.FindMarathon() == nullptr)
-      continue;
+    const std::string image(job.value["container"]["image"].AsString());
+    if (job.kind != Definition::Kind::kJob || image.empty()) continue;
     // The beginning of a job's name is that of its team's group.
     const std::string group = "/" + compose::IdSegment(job.name.substr(
                                         0, job.name.find_first_of("-.")));
-    const auto [entry, is_new] = by_group.try_emplace({group, name});
-    answers::Lookup& result = entry->second;
-    if (is_new) {
-      compose::App question(group + "/job");
-      question.image().name = name;
-      // Jobs need no Marathon, and their user may have no rights there.
-      result = AwaitLookup(session, "/v2/quorate/images" + group,
-                           {{name, session.Check(question.ToJson())}},
-                           /*is_optional=*/true)
-                   .front();
-    }
-    if (result.state() == "refused") {
-      job.ignored.push_back(Printable(absl::StrCat(
-          job.name,
+    jobs[{image, group}].push_back(&job);
+  }
+  // Jobs need no Marathon, and their user may have no rights there.
+  if (jobs.empty() || session.FindMarathon() == nullptr) return;
+  const std::string word = session.environment().random().Uuid();
+  for (const auto& [key, askers] : jobs) {
+    const auto& [image, group] = key;
+    compose::App question(group + "/job");
+    question.image().name = image;
+    const answers::Lookup result =
+        AwaitLookup(session, "/v2/quorate/images" + group,
+                    {{image, session.Check(question.ToJson())}},
+                    /*is_optional=*/true, word)
+            .front();
+    if (result.state() != "refused") continue;
+    for (Definition* job : askers) {
+      job->ignored.push_back(Printable(absl::StrCat(
+          job->name,
           ": its runs will fail for lack of their image: ", result.message())));
-    } else if (result.state() != "unsupported") {
-      settled.insert(name);
     }
   }
 }
@@ -285,6 +289,8 @@ MovedTags FindMovedTags(Session& session, const std::string& group,
     } else if (image) {
       if (marathon::PoliciesOf(spec).keeps_files_in_restart)
         moved.losing_files.push_back(spec.id);
+      moved.latest_version = std::max(moved.latest_version,
+                                      std::string(app["version"].AsString()));
       moved.apps.emplace_back(json::Value::Object{
           {"id", json::Value(spec.id)},
           {"labels",

@@ -37,6 +37,7 @@ void CheckImagesOfJobs(Session& session, std::vector<Definition>& definitions);
 struct MovedTags {
   // Partial definitions with the new digests.
   json::Value::Array apps;
+  std::string latest_version;  // Of the stored definitions of `apps`.
   // The ids of those whose files a restart would have kept.
   std::vector<std::string> losing_files;
   bool covers_all = true;  // No other of the services runs.

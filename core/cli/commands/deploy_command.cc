@@ -385,12 +385,13 @@ void StoreUnchangedProject(Session& session, const DefinitionFile& project) {
                               stored.status().message()));
 }
 
-[[noreturn]] void DeployProject(Session& session, const DefinitionFile& project,
-                                const DeployOptions& options,
-                                const std::vector<std::string>& warnings,
-                                bool has_jobs) {
+// Returns only if the request is outdated.
+void DeployProject(Session& session, const DefinitionFile& project,
+                   const DeployOptions& options,
+                   const std::vector<std::string>& warnings, bool has_jobs) {
   NewSites sites(session, {project}, options);
   DeployResult result = RunDeployment(session, project, options);
+  if (result.kind == DeployResult::Kind::kOutdated) return;
   if (result.kind == DeployResult::Kind::kSucceeded && !options.dry_run &&
       result.deployment_id.empty())
     StoreUnchangedProject(session, project);
@@ -423,6 +424,30 @@ void StoreUnchangedProject(Session& session, const DefinitionFile& project) {
   result.warnings.insert(result.warnings.begin(), warnings.begin(),
                          warnings.end());
   ExitWith(session, result);
+}
+
+// A translation copies from the deployed services, such as the digests of their
+// images. It is therefore made again after a wait for another deployment.
+[[noreturn]] void DeployCompose(Session& session, ComposeDeploy& compose,
+                                DeployOptions options,
+                                std::vector<std::string> warnings,
+                                const ImportDirectory& import) {
+  for (std::vector<Definition> services = compose.Build(options.dry_run);;
+       services = compose.TranslateAgain()) {
+    options.uploads = PackLocalFiles(session, services);
+    DefinitionFile project = compose.Request(std::move(services), options);
+    if (options.queue == true) {
+      project.copied_version = "";
+      if (!options.began) options.began = session.clock().Now();
+    }
+    if (!options.dry_run) {
+      const auto printed = compose.Prepare(project, options, import);
+      if (!printed) continue;
+      std::ranges::copy(*printed, std::back_inserter(warnings));
+    }
+    if (compose.has_consent()) options.confirm = [](auto) { return true; };
+    DeployProject(session, project, options, warnings, compose.has_jobs());
+  }
 }
 
 // Stops at the first part that fails.
@@ -512,17 +537,8 @@ void Deploy(Session& session, const ImportDirectory& import) {
   if (strict && !warnings.empty()) {
     session.Fail("--strict refuses keys that are ignored; nothing was changed");
   }
-  if (is_compose) definitions = compose.Build(options.dry_run);
+  if (is_compose) DeployCompose(session, compose, options, warnings, import);
   options.uploads = PackLocalFiles(session, definitions);
-  if (is_compose) {
-    const DefinitionFile project =
-        compose.Request(std::move(definitions), options);
-    if (!options.dry_run)
-      std::ranges::move(compose.Prepare(project, options, import),
-                        std::back_inserter(warnings));
-    if (compose.has_consent()) options.confirm = [](auto) { return true; };
-    DeployProject(session, project, options, warnings, compose.has_jobs());
-  }
   DeployAll(session, session.Check(PlanDeploy(std::move(definitions))), options,
             warnings);
 }

@@ -207,6 +207,7 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
     ShowFailedTask(session, crashes.front().task_id(),
                    crashes.front().agent_id());
   }
+  if (result->kind == DeployResult::Kind::kOutdated) return *std::move(result);
   if (!options.on_ongoing && !result->deployment_id.empty())
     session.SetOngoingWork(
         "the cluster has the change, and goes on without this command; 'mesos "

@@ -83,11 +83,25 @@ bool HidesNames(const absl::Status& error) {
          client::HttpStatusOf(error) >= 500;
 }
 
+// In the directory of a project, an unknown name is likely a mistyped service.
+absl::Status WithLocalProject(Shell& shell, const std::string& word,
+                              const absl::Status& unknown) {
+  if (!MayBeApp(word) || !MayBeJob(word)) return unknown;
+  const auto project = LocalProject(shell);
+  if (!project || project->name.empty() || project->name == word)
+    return unknown;
+  return absl::NotFoundError(
+      Printable(absl::StrCat("the project ", project->name, " has no service '",
+                             word, "', and ", unknown.message())));
+}
+
 // Like cli::FindWorkload, and also knows the names of Compose services.
 absl::StatusOr<Workload> FindAmong(Session& session, const std::string& word,
                                    const std::vector<Workload>& all) {
   absl::StatusOr<Workload> found = cli::FindWorkload(word, all);
   const std::string id = IdOfService(session.shell(), word);
+  if (id.empty() && absl::IsNotFound(found.status()))
+    return WithLocalProject(session.shell(), word, found.status());
   if (id.empty() || (found.ok() && !MayBeJob(word))) return found;
   absl::StatusOr<Workload> service = cli::FindWorkload(id, all);
   if (!service.ok()) return found;

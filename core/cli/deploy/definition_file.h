@@ -3,6 +3,7 @@
 #ifndef QUORATE_CORE_CLI_DEPLOY_DEFINITION_FILE_H_
 #define QUORATE_CORE_CLI_DEPLOY_DEFINITION_FILE_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,9 @@ struct DefinitionFile {
   std::string method = "PUT";
   // The id is written as "/", and did not become that through a variable.
   bool names_root = false;
+  // Set if the body copies stored state, and so could undo a later change. It
+  // is the value for ifVersion, or empty if that state has none.
+  std::optional<std::string> copied_version = {};
 };
 
 // `text` holds an app, an array of apps, a pod (it has `containers`), a group

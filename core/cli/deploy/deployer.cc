@@ -20,6 +20,7 @@
 #include "core/protocol/answers/meanings.h"
 #include "core/protocol/answers/volumes.pb.h"
 #include "core/protocol/client/causes.h"
+#include "core/protocol/client/codes.h"
 #include "core/protocol/client/refusal.h"
 #include "core/protocol/problems/remedies.h"
 
@@ -43,6 +44,9 @@ http::Request Put(const DefinitionFile& file, const DeployOptions& options,
       options.message.empty()
           ? ""
           : "message=" + http::PercentEncode(options.message) + "&",
+      file.copied_version.value_or("").empty()
+          ? ""
+          : "ifVersion=" + http::PercentEncode(*file.copied_version) + "&",
       parameter));
   request.method = file.method;
   request.body = file.body;
@@ -229,7 +233,10 @@ Deployer::Deployer(io::Clock& clock, client::FrameworkClient& client,
       print_(std::move(print)),
       done_(std::move(done)) {
   if (options_.wait) {
-    deadline_ = clock_.RunAfter(*options_.wait, [this] {
+    const io::Duration spent =
+        options_.began ? clock_.Now() - *options_.began : io::Duration();
+    const io::Duration left = *options_.wait - std::min(spent, *options_.wait);
+    deadline_ = clock_.RunAfter(left, [this] {
       if (!refusal_.ok())
         return Finish(
             Kind::kError,
@@ -270,6 +277,9 @@ client::FrameworkClient::Done Deployer::Then(OnAnswer<T> on_answer,
     } else if (!client::LockOf(answer.status()).empty()) {
       refusal_ = answer.status();
       InspectLock();
+    } else if (file_.copied_version &&
+               client::CodesOf(answer.status()).contains("stale")) {
+      Finish(Kind::kOutdated, error);
     } else if (absl::IsNotFound(answer.status()) && file_.method == "DELETE" &&
                submitted_ && following_.empty()) {
       Finish(Kind::kSucceeded, "deleted");  // The first answer was lost.
@@ -374,7 +384,7 @@ void Deployer::OnLockInspected(const absl::StatusOr<Value>& body) {
       (options_.on_queued ? options_.on_queued
                           : print_)(text + "; waiting for it");
     next_step_ = clock_.RunAfter(
-        kQueuePoll, [this, runs] { runs ? InspectLock() : Preview(); });
+        kQueuePoll, [this, runs] { runs ? InspectLock() : LeaveQueue(); });
     return;
   }
   // The further lines name what else is wrong with the request.
@@ -387,6 +397,12 @@ void Deployer::OnLockInspected(const absl::StatusOr<Value>& body) {
           "others",
           WithIds(error.substr(std::min(error.find('\n'), error.size())))),
       client::CausesOf(refusal_));
+}
+
+// Not every copy has a version, and Marathon 3.5 ignores one.
+void Deployer::LeaveQueue() {
+  if (!file_.copied_version) return Preview();
+  Finish(Kind::kOutdated, "another deployment came first");
 }
 
 void Deployer::OnUploaded(const answers::Upload& /*answer*/) {
@@ -481,8 +497,10 @@ void Deployer::OnInspected(const answers::AppList& answer) {
 }
 
 void Deployer::Recheck() {
+  DefinitionFile file = file_;
+  file.copied_version.reset();  // The change itself has made a new version.
   client_.Read(
-      Put(file_, {.keep_instances = options_.keep_instances}, "dryRun=true"),
+      Put(file, {.keep_instances = options_.keep_instances}, "dryRun=true"),
       Then<client::DryRun>(&Deployer::OnRechecked, &Deployer::Recheck));
 }
 

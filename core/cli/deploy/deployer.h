@@ -68,7 +68,9 @@ struct DeployOptions {
   // Whether to wait for a deployment that is in the way, instead of failing. No
   // value if the command offers no such choice.
   std::optional<bool> queue = {};
-  // If set, it gets the lines about that wait, instead of `print`.
+  // If set, `wait` counts from here, as for a request that is made again.
+  std::optional<io::Instant> began = {};
+  // If set, it gets the lines about the queue, instead of `print`.
   std::function<void(const std::string& line)> on_queued = nullptr;
   // If set, it is told which deployment goes on without the deployer. The id is
   // empty while Marathon has not answered, and has no value after a refusal.
@@ -81,6 +83,9 @@ struct DeployResult {
     kSucceeded,
     kError,   // Rejected, or Marathon was unreachable.
     kFailed,  // Accepted, but it failed, was cancelled or did not end in time.
+    // Nothing was changed, because the state that the request copies is out of
+    // date. The caller reads it again.
+    kOutdated,
   };
   Kind kind = Kind::kSucceeded;
   std::string message;
@@ -127,6 +132,7 @@ class Deployer {
   // end, or fails with its description.
   void InspectLock();
   void OnLockInspected(const absl::StatusOr<json::Value>& body);
+  void LeaveQueue();
   // Uploads the missing files one by one, and then sends the definitions.
   void Submit();
   void OnUploaded(const answers::Upload& answer);
