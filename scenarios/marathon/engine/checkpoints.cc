@@ -32,7 +32,7 @@ constexpr const char* kShownRoutes[] = {
 bool IsMeasured(absl::string_view key) {
   return key == "lastFailure" || key == "consecutiveFailures" ||
          key == "readinessCheckResults" || key == "measuring" ||
-         key == "usedBytes" || key == "ageSeconds";
+         key == "usedBytes" || key == "ageSeconds" || key == "cursor";
 }
 
 void Flatten(const json::Value& value, const std::string& path,

@@ -47,7 +47,7 @@ constexpr const char* kMayDiffer[][2] = {
     {"/ui/offers", ""},
     {"/", "offers offered offered_resources offered_resources_full"},
     {"/ui/tasks", "total"},
-    {"/v2/quorate/deployments", "ageSeconds"},
+    {"/v2/quorate/deployments", "ageSeconds cursor"},
     {"/ui/alerts", "queued"},
     {"/v2/quorate/sources", "hookCalls"},
     // A schedule repeats its events. CheckHistory compares their counts.
