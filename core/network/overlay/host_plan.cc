@@ -40,6 +40,10 @@ void AddNameRows(const NameRecords& records, Rows& rows) {
   for (const auto& [key, lines] : records) rows[{kName, key}] = lines;
 }
 
+void AddAllowedRows(CallerFilter::Pairs pairs, Rows& rows) {
+  for (std::string& pair : pairs) rows[{"@allowed", std::move(pair)}];
+}
+
 void AddPeerRows(const Table& table, const HostConfig& config, Rows& rows) {
   const std::string device = " dev " + config.device();
   AddNameRows(RecordsOfHost(config), rows);
@@ -261,33 +265,35 @@ void HostPlan::Apply(const Update& update) {
     self_ = update.self();
     for (const Entry* old : table_.WithPrefix("")) Apply(EntryFor(old->key()));
   }
-  bool memberships_changed = update.has_self();
-  for (const Entry& change : update.changes()) {
-    memberships_changed |= change.key().starts_with(kMembershipPrefix);
-    Apply(change);
-  }
-  if (!memberships_changed) return;
-  for (const auto& [id, task] : tasks_) stale_.insert(id);
+  for (const Entry& change : update.changes()) Apply(change);
 }
 
-void HostPlan::Apply(const Entry& change) {
-  const std::string& key = change.key();
-  for (const std::string& network : table_[key].membership().networks()) {
-    memberships_[network].erase(key);
-    if (memberships_[network].empty()) memberships_.erase(network);
-  }
-  for (const std::string& network : change.membership().networks()) {
-    memberships_[network].insert(key);
-  }
-  if (const Membership& old = table_[key].membership(); old.has_service()) {
+void HostPlan::ApplyMembership(const Entry& change) {
+  const Membership& old = table_[change.key()].membership();
+  const Membership& next = change.membership();
+  filter_.SetCaller(change.key(),
+                    {absl::StrCat(next.number()),
+                     {next.networks().begin(), next.networks().end()}});
+  if (old.has_service()) {
     stale_.insert(old.service());
     callers_[old.service()].erase(old.number());
     if (callers_[old.service()].empty()) callers_.erase(old.service());
   }
-  if (const Membership& next = change.membership(); next.has_service()) {
+  if (next.has_service()) {
     stale_.insert(next.service());
     callers_[next.service()].insert(next.number());
   }
+  // The membership of a service marks only the packets of that service's tasks.
+  const std::string& service = (HasValue(change) ? next : old).service();
+  for (const auto& [id, task] : tasks_) {
+    if (service.empty() || task.membership.service() == service)
+      stale_.insert(id);
+  }
+}
+
+void HostPlan::Apply(const Entry& change) {
+  const std::string& key = change.key();
+  if (key.starts_with(kMembershipPrefix)) ApplyMembership(change);
   if (table_[key].has_host()) subnets_.extract(table_[key].host().subnet());
   if (change.has_host()) subnets_.insert(change.host().subnet());
   routing_.OnChange(table_[key], change);
@@ -296,11 +302,15 @@ void HostPlan::Apply(const Entry& change) {
 }
 
 void HostPlan::AddTask(const std::string& container_id, LocalTask task) {
+  const auto& networks = task.membership.networks();
+  filter_.SetTask(container_id, {AddressText(task.address),
+                                 {networks.begin(), networks.end()}});
   tasks_[container_id] = std::move(task);
   stale_.insert(container_id);
 }
 
 void HostPlan::RemoveTask(const std::string& container_id) {
+  filter_.SetTask(container_id, {});
   tasks_.erase(container_id);
   stale_.insert(container_id);
 }
@@ -425,23 +435,14 @@ void HostPlan::AddCallerRows(const std::string& service_key, Rows& rows) const {
 
 void HostPlan::AddTaskRows(const LocalTask& task, Rows& rows) const {
   const std::string address = AddressText(task.address);
-  const auto mark = [this](const std::string& key) {
-    return absl::StrCat(table_[key].membership().number());
-  };
   rows[{"@interfaces", absl::StrCat("\"", task.interface, "\"")}];
   rows[{task.serving ? "@serving" : "@withdrawn", address}];
   rows[{"@hairpins", absl::StrCat(address, " . ", address)}];
-  const std::string own = mark(table_.Granted(task.membership).key());
+  const std::string own =
+      absl::StrCat(table_.Granted(task.membership).membership().number());
   rows[{"@marks", address}] = own;
   if (task.membership.has_service())
     rows[{"@siblings", absl::StrCat(own, " . ", address)}];
-  for (const std::string& network : task.membership.networks()) {
-    const auto callers = memberships_.find(network);
-    if (callers == memberships_.end()) continue;
-    for (const std::string& key : callers->second) {
-      rows[{"@allowed", absl::StrCat(mark(key), " . ", address)}];
-    }
-  }
   for (const LocalTask::Port& port : task.ports) {
     rows[{kLoopback, task.interface}];
     rows[{"@ports", absl::StrCat(port.protocol, " . ", port.host)}] =
@@ -454,6 +455,9 @@ void HostPlan::AddTaskRows(const LocalTask& task, Rows& rows) const {
 std::pair<Rows, Rows> HostPlan::Refresh(const HostConfig& config) {
   if (has_changes()) UpdateRouting(config);
   Rows before, after;
+  CallerFilter::Changes pairs = filter_.TakeChanges();
+  AddAllowedRows(std::move(pairs.before), before);
+  AddAllowedRows(std::move(pairs.after), after);
   for (const std::string& owner : std::exchange(stale_, {})) {
     Rows& rows = rows_[owner];
     before.merge(std::exchange(rows, {}));
@@ -511,6 +515,7 @@ std::vector<io::HostCall> HostPlan::TakeAll(const HostConfig& config) {
   const auto [removed, added] = Refresh(config);
   Rows all;
   for (const auto& [owner, rows] : rows_) all.insert(rows.begin(), rows.end());
+  AddAllowedRows(filter_.All(), all);
   chains_ = {"0"};
   std::vector<io::HostCall> calls = {
       {"up", DeviceArguments(config), RenderGuard(config)}};

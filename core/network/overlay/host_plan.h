@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "core/network/addresses/restricted_ports.h"
+#include "core/network/overlay/caller_filter.h"
 #include "core/network/overlay/host_config.h"
 #include "core/network/overlay/name_records.h"
 #include "core/network/overlay/routing.h"
@@ -80,6 +81,7 @@ class HostPlan {
 
  private:
   void Apply(const Entry& change);
+  void ApplyMembership(const Entry& change);
   void AddRows(const std::string& owner, const HostConfig& config,
                Rows& rows) const;
   void AddTaskRows(const LocalTask& task, Rows& rows) const;
@@ -101,8 +103,7 @@ class HostPlan {
   std::map<std::string, BridgePorts> bridge_ports_;          // By container.
   ReachMap verdicts_;
   Routing routing_;
-  // The keys of the memberships that include each network.
-  std::map<std::string, std::set<std::string>> memberships_;
+  CallerFilter filter_;  // Its rows are not in `rows_`.
   // The numbers of the memberships of single services, by the service's key.
   std::map<std::string, std::set<uint32_t>> callers_;
   // An owner of rows is a service's key, a container's id, kHostPrefix for
