@@ -21,11 +21,12 @@ namespace {
 constexpr char kEventsTarget[] =
     "/v2/events?event_type=instance_changed_event"
     "&event_type=instance_health_changed_event"
-    "&event_type=group_change_success&event_type=pod_created_event"
-    "&event_type=pod_updated_event&event_type=pod_deleted_event";
+    "&event_type=group_change_success&event_type=quorate_change_event";
 // An original Marathon reports its own health checks only in the second.
 constexpr char kOriginalEvents[] =
-    "&event_type=status_update_event&event_type=health_status_changed_event";
+    "&event_type=status_update_event&event_type=health_status_changed_event"
+    "&event_type=pod_created_event&event_type=pod_updated_event"
+    "&event_type=pod_deleted_event";
 constexpr char kNameServerEvents[] = "&event_type=quorate_barrier_event";
 constexpr char kServicesPath[] = "/v2/quorate/services";
 
@@ -40,6 +41,13 @@ constexpr io::Duration kSilenceOfOutage = std::chrono::seconds(15);
 
 // The few events of one launch or restart are read without kReadPause.
 constexpr int kReadsWithoutPause = 4;
+
+// Each change makes the owner rebuild its configuration from all services, so a
+// long series of changes is read in batches that grow with their number. The
+// longest pause is well below the 3 s for which a withdrawn instance lives on.
+constexpr io::Duration kPausePerService = std::chrono::microseconds(250);
+constexpr io::Duration kMaxRebuildPause = std::chrono::milliseconds(500);
+constexpr int kRebuildsWithoutPause = 8;
 
 // A longer query is replaced by a read of all services.
 constexpr size_t kMaxTargetBytes = 4000;
@@ -67,6 +75,20 @@ absl::Status StatusOf(const http::Response& response, bool is_old_cluster) {
       absl::StrCat("it answered ", response.status, " ",
                    http::ReasonPhrase(response.status), remedy));
 }
+
+// Limits a series of actions to one for each `cost`, after a burst.
+class ReadPace {
+ public:
+  // Returns the pause after an action that has just ended.
+  io::Duration Charge(io::Instant now, io::Duration cost, int burst) {
+    // The cost falls when services are deleted, and the debt falls with it.
+    rested_ = std::clamp(rested_, now, now + burst * cost) + cost;
+    return std::max(rested_ - now - burst * cost, io::Duration::zero());
+  }
+
+ private:
+  io::Instant rested_;  // When all pauses would have ended.
+};
 
 // Leaves it to HAProxy's own check to find out when the restarting instances
 // are back. Returns whether there were any.
@@ -222,10 +244,13 @@ class Watcher::Session {
 
   void OnEvent(absl::string_view data) {
     last_event_ = clock_.Now();
+    const json::Value event = json::Parse(data).value_or(json::Value());
+    const absl::string_view type = event["eventType"].AsString();
+    if (std::exchange(change_is_named_, type == "quorate_change_event") &&
+        type == "group_change_success")
+      return;
     // After an event that is not understood, everything is read again.
-    const std::string id =
-        client::As<client::Event>(json::Parse(data).value_or(json::Value()))
-            .app_id;
+    const std::string id = client::As<client::Event>(event).app_id;
     if (id.empty()) {
       all_changed_ = true;
     } else {
@@ -348,9 +373,13 @@ class Watcher::Session {
       SendPut();
     }
     const io::Instant now = clock_.Now();
-    rested_ = std::max(rested_, now) + kReadPause;
-    const io::Duration pause = std::max(
-        rested_ - now - kReadsWithoutPause * kReadPause, io::Duration::zero());
+    io::Duration pause = read_pace_.Charge(now, kReadPause, kReadsWithoutPause);
+    if (changed) {
+      const io::Duration cost =
+          std::min(std::ssize(services) * kPausePerService, kMaxRebuildPause);
+      pause = std::max(pause,
+                       rebuild_pace_.Charge(now, cost, kRebuildsWithoutPause));
+    }
     next_read_ = clock_.RunAfter(original_ ? kOriginalReadPause : pause,
                                  [this] { OnPauseEnded(); });
     if (changed) watcher_.on_change_(services);
@@ -393,11 +422,13 @@ class Watcher::Session {
   std::unique_ptr<ServerResolver> resolver_;
   std::string partial_line_;
   io::Instant last_event_ = clock_.Now();
-  io::Instant asked_at_;               // When the last read began.
-  io::Instant rested_ = clock_.Now();  // When all pauses would have ended.
+  io::Instant asked_at_;  // When the last read began.
+  ReadPace read_pace_, rebuild_pace_;
   // What events have named since the last read began.
   bool all_changed_ = true;
   std::set<std::string> changed_;
+  // The last event has named all that the next one is about.
+  bool change_is_named_ = false;
   int64_t reported_barrier_ = 0;
   bool idle_ = false;      // Neither reading nor pausing.
   bool original_ = false;  // The instance lacks kServicesPath.
