@@ -10,6 +10,7 @@
 #include "core/master/maintenance/drains.h"
 #include "core/master/maintenance/machines.h"
 #include "core/master/routing/calls.h"
+#include "core/master/routing/protected_changes.h"
 #include "core/master/routing/replies.h"
 #include "core/protocol/api/json.h"
 #include "core/protocol/client/codes.h"
@@ -37,6 +38,22 @@ std::string StampOfSchedule(const mesos::v1::maintenance::Schedule& schedule) {
   return StampOfContent(schedule.SerializeAsString());
 }
 
+std::string DescribeSchedule(const mesos::v1::maintenance::Schedule& schedule) {
+  constexpr int kMaxNamedMachines = 5;
+  std::string text;
+  int named = 0;
+  for (const auto& window : schedule.windows()) {
+    for (const mesos::v1::MachineID& machine : window.machine_ids()) {
+      if (++named > kMaxNamedMachines) return text + ", and more";
+      absl::StrAppend(
+          &text, named == 1 ? "it has " : ", ",
+          machine.hostname().empty() ? machine.ip() : machine.hostname(),
+          " from ", TimeText(window.unavailability().start()));
+    }
+  }
+  return text.empty() ? "it is empty" : text;
+}
+
 std::string ScheduleJson(const mesos::v1::maintenance::Schedule& schedule,
                          bool with_stamp) {
   std::string text = api::MessageToJson(schedule);
@@ -51,8 +68,7 @@ absl::StatusOr<MaintenanceState> Edit(const Call& call,
                                       const MaintenanceState& state) {
   RETURN_IF_ERROR(CheckStamp(stamp, StampOfSchedule(state.schedule()),
                              "The maintenance schedule",
-                             absl::StrCat("the number of its windows is ",
-                                          state.schedule().windows_size())));
+                             DescribeSchedule(state.schedule())));
   if (call.type() == Call::START_MAINTENANCE && call.has_start_maintenance()) {
     return WithMachinesDown(state, call.start_maintenance().machines());
   }

@@ -86,7 +86,8 @@ class MasterTest(fixture.TeamsTest):
         self.walk("openDialog", path="maintenance", table="Schedule",
                   row="spare.test", button="Take down")
         schedule(4 * 10**18)
-        self.walk("isRefused", verb="Take down", text="has changed meanwhile")
+        self.walk("isRefused", verb="Take down",
+                  text="changed meanwhile: it has spare.test from 2096")
         self.walk("closeWith", verb="Cancel")
         self.assertEqual(
             self.request("POST", f"{path}?ifVersion={shown}", {}).status, 409)

@@ -341,9 +341,9 @@ export interface CertificateList {
   /** It has none while ordering is off. */
   server?: string;
   wildcards?: string[];
+  certificates: Certificate[];
   /** For `ifVersion=`. */
   stamp?: string;
-  certificates: Certificate[];
 }
 
 export interface Certificate {
