@@ -43,7 +43,14 @@ const COLUMNS: Column<AgentRow>[] = [
   usageColumn("cpus", false),
   usageColumn("mem", true),
   usageColumn("disk", true),
-  { key: "tasks", title: "Tasks", width: 4.5, numeric: true, cell: (row) => row.tasks },
+  {
+    key: "tasks",
+    title: "Tasks",
+    width: 4.5,
+    numeric: true,
+    minor: true,
+    cell: (row) => row.tasks,
+  },
   {
     key: "since",
     title: "Since",

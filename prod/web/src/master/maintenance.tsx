@@ -102,10 +102,8 @@ function askToSchedule(): void {
           code
           required
         />
-        <div class="pair">
-          <Input name="start" type="datetime-local" label="Start" required />
-          <Input name="hours" type="number" label="Hours" placeholder="Indefinitely" />
-        </div>
+        <Input name="start" type="datetime-local" label="Start" required />
+        <Input name="hours" type="number" label="Hours" placeholder="Indefinitely" />
       </>
     ),
     verb: "Schedule",

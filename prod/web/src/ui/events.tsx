@@ -160,8 +160,10 @@ export function EventsPage({ task }: { task?: string }) {
     );
   }
   if (name) crumbs.push({ label: name, href: href(["events"], { name }) });
+  // The ID of a job's task has no short form.
+  const subject = name.startsWith("job:") ? `a run of ${name.slice(4)}` : format.shortId(task);
   return (
-    <Page title={`Output of ${format.shortId(task)}`} crumbs={crumbs}>
+    <Page title={`Output of ${subject}`} crumbs={crumbs}>
       <MergedOutput key={task} sources={[{ task, label: "" }]} />
     </Page>
   );
