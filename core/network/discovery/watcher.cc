@@ -49,6 +49,11 @@ constexpr io::Duration kPausePerService = std::chrono::microseconds(250);
 constexpr io::Duration kMaxRebuildPause = std::chrono::milliseconds(500);
 constexpr int kRebuildsWithoutPause = 8;
 
+// Each probe asks for up to 20 services that are being deployed. More of them
+// take longer to start, and are asked for less often.
+constexpr io::Duration kPollPausePerService = Watcher::kProbeInterval / 20;
+constexpr io::Duration kMaxPollPause = std::chrono::seconds(10);
+
 // A longer query is replaced by a read of all services.
 constexpr size_t kMaxTargetBytes = 4000;
 constexpr size_t kMaxEventBytes = 1 << 20;
@@ -389,14 +394,21 @@ class Watcher::Session {
     if (HasWork()) return Read();
     idle_ = true;
     next_read_ = clock_.RunAfter(ProbeInterval(), [this] {
-      // A load balancer must learn of the end of a deployment, which has no
-      // event here. Name servers, which read the instances, need not.
-      for (const auto& [id, service] : watcher_.services_) {
-        if (!service.deploying.empty() && !watcher_.options_.with_instances)
-          changed_.insert(id);
-      }
+      if (!watcher_.options_.with_instances) NoteDeployingServices();
       Read();
     });
+  }
+
+  // A load balancer must learn of the end of a deployment, which has no event
+  // here. Name servers, which read the instances, need not.
+  void NoteDeployingServices() {
+    if (clock_.Now() < next_deployment_poll_) return;
+    for (const auto& [id, service] : watcher_.services_) {
+      if (!service.deploying.empty()) changed_.insert(id);
+    }
+    next_deployment_poll_ =
+        clock_.Now() +
+        std::min(std::ssize(changed_) * kPollPausePerService, kMaxPollPause);
   }
 
   io::Duration ProbeInterval() const {
@@ -423,6 +435,7 @@ class Watcher::Session {
   std::string partial_line_;
   io::Instant last_event_ = clock_.Now();
   io::Instant asked_at_;  // When the last read began.
+  io::Instant next_deployment_poll_ = clock_.Now();
   ReadPace read_pace_, rebuild_pace_;
   // What events have named since the last read began.
   bool all_changed_ = true;

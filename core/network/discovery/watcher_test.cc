@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
 #include <string>
 
@@ -46,20 +47,24 @@ class WatchedSites {
   size_t services_handed_on() const { return handed_on_; }
   int services_sent() const { return sent_; }
 
+  std::string deploying;  // The version that all sites wait for, or none.
+
  private:
   void Answer(const http::Request& request, http::Responder responder) {
     if (request.path == "/v2/events") {
       events_ = responder.StartStream(200, {});
       return;
     }
-    const int count = request.target == request.path   ? count_
-                      : request.target.ends_with("a0") ? 1
-                                                       : 0;
+    // A query names the first sites, after the id "/".
+    const int count = request.target == request.path
+                          ? count_
+                          : std::ranges::count(request.target, '&');
     sent_ += count;
     std::string list;
     for (int i = 0; i < count; ++i) {
       absl::StrAppend(&list, i == 0 ? "" : ",", R"({"id": "/a)", i,
-                      R"(", "ports": [], "claimsSince": )", version_, "}");
+                      R"(", "ports": [], "claimsSince": )", version_,
+                      R"(, "deploying": ")", deploying, "\"}");
     }
     responder.Send({.body = absl::StrCat(R"({"services": [)", list, "]}")});
   }
@@ -111,6 +116,16 @@ TEST(WatcherTest, TheChangesOfOneDeploymentArriveAtOnceAmongManySites) {
     sites.Change();
     sites.Pass(milliseconds(1));
     EXPECT_TRUE(sites.is_current()) << i;
+  }
+}
+
+TEST(WatcherTest, ALargeDeploymentIsPolledNoMoreThanASmallOne) {
+  for (const int count : {20, 200}) {
+    WatchedSites sites(count);
+    sites.deploying = "1";
+    sites.Change();
+    sites.Pass(milliseconds(20250));
+    EXPECT_EQ(sites.services_sent() - 2 * count, 800) << count;
   }
 }
 
