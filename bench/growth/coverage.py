@@ -1,6 +1,5 @@
 """Which commands and routes exist, and why the benchmark leaves some out."""
 
-import fnmatch
 import pathlib
 import re
 import subprocess
@@ -11,71 +10,123 @@ from bench.growth.steps import Suite
 # `./dev docs` writes this page from the lists that master and agent serve.
 _REFERENCE = pathlib.Path("docs/reference/routes.md")
 
-# For each reason, the operations as patterns for fnmatch, separated by commas.
+# For each reason, the operations, separated by commas. There are no patterns,
+# because one would also excuse a later operation.
 _LEFT_OUT = {
     "It sets up or removes one systemd host, whatever runs on the cluster": """
-        mesos init, mesos join, mesos leave, mesos hosts, mesos keys,
-        master * /join*, master * /hosts*, master * /ui/keys""",
-    "It grows only with the hosts that `mesos init` and `join` set up": """
-        mesos label, mesos settings, master * /ui/labels,
-        master * /ui/settings""",
-    "It replaces a log with the state that `mesos backup` reads": """
-        mesos restore, mesos recover, mesos reinitialize""",
+        mesos init, mesos join, mesos leave, master DELETE /hosts/*,
+        master POST /join, master GET /join/authority, master POST /join/check,
+        master GET /join/recovery, master POST /join/recovery,
+        master POST /join/renew""",
+    "It grows with the hosts, and only a cluster from `mesos init` has it": """
+        mesos hosts, mesos keys, mesos label, mesos settings, master GET /hosts,
+        master GET /join-tokens, master POST /join-tokens,
+        master DELETE /join-tokens/*, master GET /ui/keys, master POST /ui/keys,
+        master GET /ui/labels, master POST /ui/labels, master GET /ui/settings,
+        master POST /ui/settings""",
+    "It grows with the logs, but needs systemd hosts without a quorum": """
+        mesos recover""",
+    "It needs ZooKeeper, and makes an empty log": """
+        mesos reinitialize""",
+    "It checks one password, and makes or ends one token": """
+        mesos login, master POST /ui/session, master DELETE /ui/session""",
     "It changes one small setting, of which a cluster has a few": """
         marathon PUT /v2/quorate/acme, marathon DELETE /v2/quorate/acme,
-        marathon * /v2/quorate/floating-address,
-        marathon * /v2/quorate/balancers/{name}, master [!G]* /ui/alerts,
-        master PUT /ui/backup-schedule, master * /ui/registries/[*],
-        master [!G]* /ui/session, mesos login, * SET_LOGGING_LEVEL,
-        * /logging/toggle""",
+        marathon PUT /v2/quorate/floating-address,
+        marathon DELETE /v2/quorate/floating-address,
+        marathon PUT /v2/quorate/balancers/{name},
+        marathon DELETE /v2/quorate/balancers/{name},
+        master GET /logging/toggle, master DELETE /ui/alerts,
+        master POST /ui/alerts, master PUT /ui/alerts,
+        master PUT /ui/backup-schedule, master DELETE /ui/registries/*,
+        master PUT /ui/registries/*, master SET_LOGGING_LEVEL,
+        agent GET /logging/toggle, agent SET_LOGGING_LEVEL""",
     "Its answer is fixed, or is about one process": """
-        master GET /, master GET /static/*, master GET /help/[*],
-        master * /redirect, master * /registrar*, master GET /v2,
-        master GET /quorum/reach, master GET /ui/scrape, mesos log""",
+        master GET /, master GET /help/*, master GET /quorum/reach,
+        master GET /registrar(1)/registry, master GET /ui/scrape,
+        master GET /redirect, master GET /static/icon.svg,
+        master GET /static/ui.css, master GET /static/ui.js, master GET /v2""",
     "It streams events or the bytes of one file or terminal": """
-        * /files/browse, * /files/download, * /files/read, * LIST_FILES,
-        * READ_FILE, master * /ui/agent/files/*, master * /ui/terminal*,
-        master GET /ui/events, master GET /token-hashes, master SUBSCRIBE,
-        marathon * /v2/quorate/files{id}*""",
+        marathon POST /v2/quorate/files{id},
+        marathon GET /v2/quorate/files{id}/{name}, master GET /files/browse,
+        master GET /files/download, master GET /files/read,
+        master GET /token-hashes, master GET /ui/agent/files/browse,
+        master GET /ui/agent/files/download, master GET /ui/agent/files/read,
+        master GET /ui/events, master POST /ui/terminal,
+        master POST /ui/terminal/input, master LIST_FILES, master READ_FILE,
+        master SUBSCRIBE, agent GET /files/browse, agent GET /files/download,
+        agent GET /files/read, agent LIST_FILES, agent READ_FILE""",
     "It carries other requests, which have rows of their own": """
-        * /api/v1*, master * /ui/chronos/[*], master * /ui/marathon/[*]""",
+        master GET /api/v1, master GET /api/v1/scheduler,
+        master GET /ui/chronos/*, master GET /ui/marathon/*, agent POST /api/v1,
+        agent POST /api/v1/executor""",
     "It acts on one nested container, as in the row of `mesos exec`": """
-        agent *_CONTAINER, agent *_CONTAINER_SESSION, agent ATTACH_*,
-        master GET /tickets/*""",
+        master GET /tickets/exec, master GET /tickets/logs,
+        agent ATTACH_CONTAINER_INPUT, agent ATTACH_CONTAINER_OUTPUT,
+        agent KILL_CONTAINER, agent KILL_NESTED_CONTAINER,
+        agent LAUNCH_CONTAINER, agent LAUNCH_NESTED_CONTAINER,
+        agent LAUNCH_NESTED_CONTAINER_SESSION, agent REMOVE_CONTAINER,
+        agent REMOVE_NESTED_CONTAINER, agent WAIT_CONTAINER,
+        agent WAIT_NESTED_CONTAINER""",
     "It grows with one repository or image; see push_bench": """
-        marathon * /v2/quorate/sources{id}*, master * /hooks/[*],
-        master * /images*, master GET /v2/[*]""",
+        marathon POST /v2/quorate/sources{id}::deploy,
+        marathon POST /v2/quorate/sources{id}::pause,
+        marathon DELETE /v2/quorate/sources{id}::pause,
+        marathon PUT /v2/quorate/sources{id}::report,
+        marathon GET /v2/quorate/sources{id},
+        marathon PUT /v2/quorate/sources{id},
+        marathon DELETE /v2/quorate/sources{id}, master POST /hooks/*,
+        master POST /images, master GET /images/*, master POST /images/*,
+        master PUT /images/*, master GET /v2/*""",
     "It grows with one volume's data; see the benchmarks move and restore": """
-        mesos replace, marathon * /v2/quorate/replicas{id}::replace,
-        marathon POST /v2/quorate/transfers*,
+        marathon POST /v2/quorate/transfers,
+        marathon POST /v2/quorate/transfers{id},
         marathon DELETE /v2/quorate/transfers{id},
-        marathon * /v2/quorate/??ports{id},
-        marathon * */backup-schedules{id}""",
+        marathon POST /v2/quorate/imports{id},
+        marathon POST /v2/quorate/exports{id},
+        marathon DELETE /v2/quorate/backup-schedules{id}""",
     "It changes one reservation or volume on one agent": """
-        master * /*reserve, master * /*-volumes, master *RESERVE_RESOURCES,
-        master *_VOLUME, master *_VOLUMES, marathon * */reservations/{name},
-        marathon * */detach/{name}, marathon * */volume-search*,
         marathon POST /v2/quorate/volumes{id}::restore,
         marathon DELETE /v2/quorate/volumes{id},
-        marathon POST /v2/quorate/named-volumes{id}::*""",
+        marathon POST /v2/quorate/named-volumes{id}::restore,
+        marathon POST /v2/quorate/named-volumes{id}::expect,
+        marathon DELETE /v2/quorate/volume-search,
+        marathon DELETE /v2/quorate/volume-search{id},
+        marathon PUT /v2/quorate/reservations/{name},
+        marathon POST /v2/quorate/detach/{name}, master POST /create-volumes,
+        master POST /destroy-volumes, master POST /reserve,
+        master POST /unreserve, master CREATE_VOLUMES, master DESTROY_VOLUMES,
+        master GROW_VOLUME, master RESERVE_RESOURCES, master SHRINK_VOLUME,
+        master UNRESERVE_RESOURCES""",
     "It is another form of a request that has a row": """
-        master TEARDOWN, master SET_QUOTA, master REMOVE_QUOTA,
-        master ST*_MAINTENANCE, master UPDATE_MAINTENANCE_SCHEDULE,
-        marathon [PD]* /v2/groups, chronos PUT /iso8601,
-        chronos PUT /dependency, marathon PUT /v2/quorate/projects{id},
-        marathon POST /v2/quorate/projects{id}::*,
-        marathon POST /v2/quorate/images{id}, marathon POST */host-paths{id},
-        marathon POST */rollback{id}, marathon POST */promote{id},
-        marathon POST */rebalance*, marathon * */drains/{name},
-        master POST /maintenance/drains, master DRAIN_AGENT,
-        master POST /maintenance/schedule""",
-    "It needs an ACME server": "marathon GET /v2/quorate/certificates/bundle",
+        marathon POST /v2/groups, marathon PUT /v2/groups,
+        marathon DELETE /v2/groups, marathon POST /v2/quorate/promote{id},
+        marathon POST /v2/quorate/rebalance,
+        marathon POST /v2/quorate/rebalance{id},
+        marathon GET /v2/quorate/drains/{name},
+        marathon PUT /v2/quorate/drains/{name},
+        marathon DELETE /v2/quorate/drains/{name},
+        marathon POST /v2/quorate/images{id},
+        marathon POST /v2/quorate/host-paths{id},
+        marathon PUT /v2/quorate/projects{id},
+        marathon POST /v2/quorate/rollback{id}, master POST /maintenance/drains,
+        master POST /maintenance/schedule, master DRAIN_AGENT,
+        master REMOVE_QUOTA, master SET_QUOTA, master START_MAINTENANCE,
+        master STOP_MAINTENANCE, master TEARDOWN,
+        master UPDATE_MAINTENANCE_SCHEDULE, chronos PUT /iso8601,
+        chronos PUT /dependency""",
+    "It needs an ACME server": """
+        marathon GET /v2/quorate/certificates/bundle""",
     "It ends or renews one operation": """
-        marathon DELETE */operations*, marathon DELETE */rebalance*,
-        master DELETE /maintenance/drains, marathon POST */leases{id}""",
+        marathon DELETE /v2/quorate/rebalance,
+        marathon DELETE /v2/quorate/rebalance{id},
+        marathon DELETE /v2/quorate/operations,
+        marathon DELETE /v2/quorate/operations{id},
+        marathon POST /v2/quorate/leases{id},
+        master DELETE /maintenance/drains""",
     "It ends a server, and so the measurement; see the benchmark scale": """
-        marathon DELETE /v2/leader, master POST /machine/*,
-        master MARK_AGENT_GONE""",
+        marathon DELETE /v2/leader, master POST /machine/down,
+        master POST /machine/up, master MARK_AGENT_GONE""",
 }
 
 
@@ -98,28 +149,19 @@ def operations(binaries: pathlib.Path) -> list[str]:
     return found
 
 
-def _patterns() -> dict[str, str]:
+def left_out() -> dict[str, str]:
+    """The reason for each operation that has one."""
     return {each.strip(): reason for reason, text in _LEFT_OUT.items()
             for each in text.split(",")}
 
 
-def left_out(existing: Iterable[str]) -> dict[str, str]:
-    """The reason for each operation that has one."""
-    patterns = _patterns()
-    return {each: reason for each in existing
-            for pattern, reason in patterns.items()
-            if fnmatch.fnmatchcase(each, pattern)}
-
-
 def gaps(existing: list[str], suites: Iterable[Suite]) -> list[str]:
     """Describes what has neither a row nor a reason, and what is stale."""
-    covered = {step.covers for suite in suites for step in suite.steps} - {""}
-    known = covered | set(left_out(existing))
+    known = {each for suite in suites for step in suite.steps
+             for each in step.covers} | set(left_out())
     return [
         *(f"{each} is not measured; add a step to bench/growth/suites.py, or "
           "a reason to bench/growth/coverage.py"
           for each in existing if each not in known),
         *(f"bench/growth names {each}, which does not exist; remove it"
-          for each in sorted(covered - set(existing))
-          + [each for each in _patterns()
-             if not any(fnmatch.fnmatchcase(name, each) for name in existing)])]
+          for each in sorted(known - set(existing)))]

@@ -1,7 +1,8 @@
 """Runs each command and route at a usual size and at ten times that.
 
 Prints the growth of each program's CPU time, the worst first, and exits with 1
-if a ratio is above 15 or an event loop has stalled for a second. Needs root.
+if a step fails, a ratio is above 15, or an event loop has stalled for a second.
+Needs root.
 """
 
 import argparse
@@ -16,7 +17,7 @@ import tempfile
 from bench.figures import layout, number_text
 from bench.growth import coverage, suites
 from bench.growth.rig import Rig, Sample, Usage
-from bench.growth.steps import Suite
+from bench.growth.steps import Step, Suite
 from bench.nomad import sandbox
 
 FACTOR = 10
@@ -94,34 +95,67 @@ def report(rows: list[Row]) -> list[str]:
               for name, (seconds, work) in longest_stalls(rows).items())]
 
 
-def run(suite: Suite, size: int, programs: pathlib.Path,
-        only: re.Pattern[str]) -> dict[str, Sample]:
-    """Also runs the changes that precede a selected step."""
-    names = [step.name and f"{suite.name}: {step.name}" for step in suite.steps]
-    chosen = [index for index, name in enumerate(names)
-              if name and only.search(name)]
-    samples: dict[str, Sample] = {}
-    if not chosen:
-        return samples
+@dataclasses.dataclass
+class Outcome:
+    """Of one suite at one size."""
+
+    samples: dict[str, Sample] = dataclasses.field(default_factory=dict)
+    failures: list[str] = dataclasses.field(default_factory=list)
+
+    def fail(self, what: str, size: int, error: Exception) -> None:
+        """A command's error is at the end of its output."""
+        self.failures.append(f"{what} fails at the size {size}: "
+                             f"{type(error).__name__}: {str(error)[-1000:]}")
+
+
+def select(suite: Suite, only: re.Pattern[str]) -> list[Step]:
+    """The selected steps under the names of their rows, and the changes that
+    precede them as preparations."""
+    steps: list[Step] = []
+    for step in reversed(suite.steps):
+        name = f"{suite.name}: {step.name}"
+        if step.name and only.search(name):
+            steps.append(dataclasses.replace(step, name=name))
+        elif steps and step.changes:
+            steps.append(dataclasses.replace(step, name=""))
+    return steps[::-1]
+
+
+def run_steps(rig: Rig, steps: list[Step]) -> Outcome:
+    """Goes on after a failure, unless the later steps depend on that step."""
+    outcome = Outcome()
+    for step in steps:
+        try:
+            with rig.measure() as sample:
+                step.run(rig)
+                if step.changes and step.settles:
+                    rig.settle()
+        except Exception as error:
+            outcome.fail(step.name or "a preparation", rig.size, error)
+            if step.changes:
+                break
+        else:
+            if step.name:
+                outcome.samples[step.name] = sample
+    return outcome
+
+
+def run(suite: Suite, steps: list[Step], size: int,
+        programs: pathlib.Path) -> Outcome:
+    """Keeps the logs after a failure."""
     folder = pathlib.Path(tempfile.mkdtemp(dir=programs.parent))
     folder.chmod(0o755)
     print(f"{suite.name}, {size}: the logs are in {folder}", file=sys.stderr)
-    with Rig(folder, programs, size) as rig:
-        rig.start()
-        for index, step in enumerate(suite.steps[:chosen[-1] + 1]):
-            if index not in chosen and not step.changes:
-                continue
-            try:
-                with rig.measure() as sample:
-                    step.run(rig)
-                    if step.changes and step.settles:
-                        rig.settle()
-            except (OSError, AssertionError) as error:
-                raise SystemExit(f"{suite.name}: {step.name}: {error}")
-            if index in chosen:
-                samples[names[index]] = sample
-    shutil.rmtree(folder)
-    return samples
+    outcome = Outcome()
+    try:
+        with Rig(folder, programs, size) as rig:
+            rig.start(suite.agent_flags)
+            outcome = run_steps(rig, steps)
+    except Exception as error:
+        outcome.fail("the cluster of " + suite.name, size, error)
+    if not outcome.failures:
+        shutil.rmtree(folder)
+    return outcome
 
 
 def parse() -> argparse.Namespace:
@@ -146,9 +180,13 @@ def main() -> None:
         for suite in all_suites:
             for step in filter(lambda step: step.name, suite.steps):
                 print(f"{suite.name}: {step.name}")
-        for operation, reason in coverage.left_out(operations).items():
+        for operation, reason in coverage.left_out().items():
             print(f"left out: {operation}: {reason}")
         return
+    chosen = [(suite, steps) for suite in all_suites
+              if (steps := select(suite, re.compile(flags.only)))]
+    if not chosen:
+        sys.exit("no row matches --only; see --list")
     sandbox.enter(cgroups=True)
     # A build must not replace the programs between two sizes.
     scratch = pathlib.Path(tempfile.mkdtemp(prefix="growth-"))
@@ -158,18 +196,18 @@ def main() -> None:
     for file in (flags.binaries / "prod").iterdir():
         if file.is_file() and re.fullmatch(r"(m|chronos)[a-z-]*", file.name):
             shutil.copy(file, programs)
-    only, rows = re.compile(flags.only), []
-    for suite in all_suites:
-        usual, large = (run(suite, size, programs, only) for size in
+    rows, failures = [], []
+    for suite, steps in chosen:
+        usual, large = (run(suite, steps, size, programs) for size in
                         (suite.usual_size, FACTOR * suite.usual_size))
-        rows += [Row(work, suite.usual_size, usual[work], large[work])
-                 for work in usual]
-    shutil.rmtree(scratch)
-    if not rows:
-        sys.exit("no row matches --only; see --list")
+        failures += usual.failures + large.failures
+        rows += [Row(work, suite.usual_size, sample, large.samples[work])
+                 for work, sample in usual.samples.items()
+                 if work in large.samples]
+    shutil.rmtree(programs if failures else scratch)
     print(json.dumps(list(map(dataclasses.asdict, rows))) if flags.json
           else "\n".join(report(rows)))
-    sys.exit("\n".join(faults(rows)) or None)
+    sys.exit("\n".join(failures + faults(rows)) or None)
 
 
 if __name__ == "__main__":

@@ -1,10 +1,13 @@
 """The benchmark leaves out no command or route, and judges its figures."""
 
 import pathlib
+import re
 import unittest
+import unittest.mock
 
 from bench.growth import coverage, growth_bench, suites
-from bench.growth.rig import Sample, Usage
+from bench.growth.rig import Rig, Sample, Usage
+from bench.growth.steps import Step, Suite
 
 
 def row(work: str, usual: float, large: float, stall: float = 0,
@@ -24,7 +27,8 @@ class CoverageTest(unittest.TestCase):
         self.assertEqual(self.gaps(), [])
 
     def test_a_new_command_or_change_needs_one(self) -> None:
-        for each in "mesos frobnicate", "marathon POST /v2/quorate/new":
+        for each in ("mesos frobnicate", "marathon POST /v2/quorate/new",
+                     "marathon POST /v2/quorate/projects{id}::new"):
             [gap] = self.gaps(each)
             self.assertIn(each + " is not measured", gap)
 
@@ -40,6 +44,36 @@ class CoverageTest(unittest.TestCase):
         for suite in suites.all_suites(coverage.operations(pathlib.Path.cwd())):
             names = [step.name for step in suite.steps if step.name]
             self.assertCountEqual(names, set(names))
+
+
+class StepsTest(unittest.TestCase):
+    def outcome(self, only: str, *steps: Step) -> growth_bench.Outcome:
+        return growth_bench.run_steps(
+            unittest.mock.MagicMock(size=10),
+            growth_bench.select(Suite("s", 1, steps), re.compile(only)))
+
+    def test_only_a_failed_change_ends_its_suite(self) -> None:
+        def fail(rig: Rig) -> None:
+            raise KeyError("missing")
+
+        outcome = self.outcome(
+            "", Step("read", fail, changes=False), Step("next", id),
+            Step("change", fail), Step("last", id))
+        self.assertEqual(list(outcome.samples), ["s: next"])
+        self.assertEqual(outcome.failures, [
+            f"s: {name} fails at the size 10: KeyError: 'missing'"
+            for name in ("read", "change")])
+
+    def test_a_row_needs_only_the_changes_before_it(self) -> None:
+        ran: list[str] = []
+
+        def step(name: str, changes: bool) -> Step:
+            return Step(name, lambda rig: ran.append(name), changes=changes)
+
+        outcome = self.outcome("c", step("a", True), step("b", False),
+                               step("c", False), step("d", True))
+        self.assertEqual(ran, ["a", "c"])
+        self.assertEqual(list(outcome.samples), ["s: c"])
 
 
 class ReportTest(unittest.TestCase):

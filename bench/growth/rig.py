@@ -13,7 +13,7 @@ import sys
 import threading
 import time
 from base64 import b64encode
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from bench.nomad import sandbox
@@ -120,7 +120,7 @@ class Rig(contextlib.ExitStack):
         self._watches: dict[str, _Watch] = {}
         self._pids: dict[str, int] = {}
 
-    def start(self) -> None:
+    def start(self, agent_flags: Sequence[str]) -> None:
         self.callback(sandbox.end_processes)
         self._registry = registry.Registry(self.folder / "registry",
                                            port=REGISTRY_PORT)
@@ -130,8 +130,7 @@ class Rig(contextlib.ExitStack):
             dns_forwarders="none",
             master_flags=network.master_flags(self.folder),
             agent_resources="cpus:100;mem:100000;disk:100000",
-            agent_flags=("--isolation=auto,posix/rlimits",
-                         "--containerizers=docker,mesos",
+            agent_flags=("--isolation=auto,posix/rlimits", *agent_flags,
                          "--insecure_registries=" + self._registry.address))
         cluster = local.LocalCluster(self.folder, self._programs, layout,
                                      lambda text: None, frameworks.ALL)

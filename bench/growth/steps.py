@@ -17,7 +17,7 @@ _CHRONOS_PREFIX = "/v1/scheduler"
 class Step:
     name: str  # Empty for a preparation, which is not measured.
     run: Callable[[Rig], object]
-    covers: str = ""  # An entry of coverage.operations().
+    covers: tuple[str, ...] = ()  # Entries of coverage.operations().
     changes: bool = True  # If it does, the later steps depend on it.
     settles: bool = True  # False for a change whose deployment does not end.
 
@@ -29,6 +29,7 @@ class Suite:
     name: str
     usual_size: int
     steps: Sequence[Step]
+    agent_flags: Sequence[str] = ("--containerizers=docker,mesos",)
 
 
 def prepare(run: Callable[[Rig], object]) -> Step:
@@ -50,7 +51,7 @@ def command(line: str, note: str = "", stdin: str = "", status: int = 0,
             changes: bool = True) -> Step:
     return Step(f"mesos {line}" + (f" ({note})" if note else ""),
                 lambda rig: rig.mesos(rig.expand(line), stdin, status),
-                "mesos " + line.split()[0], changes)
+                ("mesos " + line.split()[0],), changes)
 
 
 def views(*lines: str) -> list[Step]:
@@ -77,7 +78,7 @@ def call(route: str, target: str = "", body: Any = None,
 
     words = [server, method, target or pattern, "for each" if is_each else "",
              f"({note})" if note else ""]
-    return Step(" ".join(filter(None, words)), run, route, method != "GET")
+    return Step(" ".join(filter(None, words)), run, (route,), method != "GET")
 
 
 def operator_call(server: str, kind: str, fields: Any = None) -> Step:
@@ -89,4 +90,4 @@ def operator_call(server: str, kind: str, fields: Any = None) -> Step:
         for i in range(rig.size if "$i" in text else READS if is_read else 1):
             rig.ask(server, "POST", "/api/v1", rig.expand(text, i).encode())
 
-    return Step(f"{server} {kind}", run, f"{server} {kind}", not is_read)
+    return Step(f"{server} {kind}", run, (f"{server} {kind}",), not is_read)

@@ -21,7 +21,7 @@ def _lists(operations: list[str], server: str) -> list[Step]:
         "/why", "/teardown", "/ui/agent", "/ui/agent/containers", "/ui/task",
         "/ui/agent/flags", "/ui/agent/metrics", "/ui/framework")} | {
         "chronos GET /preview", "master GET_METRICS", "agent GET_METRICS"}
-    skipped = with_parameters | set(coverage.left_out(operations))
+    skipped = with_parameters | set(coverage.left_out())
     steps = []
     for each in operations:
         if each in skipped or "{" in each or "*" in each:
@@ -46,7 +46,24 @@ def _project(count: int = 0, chained: bool = False, **keys: Any) -> Step:
     return prepare(write)
 
 
+def _switch(verb: str, line: str) -> Step:
+    """A command that sends the project's route `verb`."""
+    step = command(line)
+    return dataclasses.replace(step, covers=(
+        *step.covers, "marathon POST /v2/quorate/projects{id}::" + verb))
+
+
+def _backup(name: str) -> list[Step]:
+    """A trial is restored beside the running cluster."""
+    return [prepare(lambda rig: (rig.folder / "trial").mkdir()),
+            command(f"backup {name}.backup"),
+            *views(f"restore --trial {name}.backup --work-dir=$folder/trial")]
+
+
 def _services(operations: list[str]) -> Suite:
+    def name_all(rig: Rig) -> None:
+        rig.names["all"] = " ".join(f"shop/s{i}" for i in range(rig.size))
+
     return Suite("services", 15, [
         _project(),
         *views("deploy shop --print", "deploy shop --dry-run"),
@@ -66,17 +83,45 @@ def _services(operations: list[str]) -> Suite:
         command("deploy shop", "upgrade"),
         call("marathon GET /v2/quorate/rollback{id}",
              "/v2/quorate/rollback/shop"),
-        command("restart shop"),
-        command("stop shop"),
-        command("start shop"),
+        _switch("restart", "restart shop"),
+        _switch("stop", "stop shop"),
+        _switch("start", "start shop"),
+        prepare(name_all),
+        _switch("restart-services", "restart $all"),
+        _switch("keep-stopped", "stop --keep-stopped $all"),
+        _switch("start-services", "start $all"),
         command("rollback shop"),
         command("down shop"),
     ])
 
 
+def _stubborn_services() -> Suite:
+    """Process 1 of a container ignores SIGTERM unless it handles it."""
+    return Suite("services that ignore SIGTERM", 15, [
+        _project(stop_signal="SIGTERM", stop_grace_period="1s"),
+        command("deploy shop"),
+        command("down shop"),
+    ])
+
+
+def _apps_without_cgroups() -> Suite:
+    def apps(rig: Rig) -> list[dict[str, Any]]:
+        return [{"id": f"/plain/a{i}", "cmd": "exec sleep 1d", **_SMALL,
+                 "portDefinitions": []} for i in range(rig.size)]
+
+    return Suite("apps without cgroups", 100, [
+        call("marathon PUT /v2/apps", body=apps),
+        command("delete --group plain"),
+    ], agent_flags=("--launcher=posix",))
+
+
 def _chain() -> Suite:
+    """Without the label, each service waits 3 s before it stops."""
     return Suite("chained services", 20, [
-        _project(chained=True), command("deploy shop"), command("down shop")])
+        _project(chained=True, labels={"QUORATE_DRAIN_SECONDS": "0"}),
+        command("deploy shop"),
+        command("down shop"),
+    ])
 
 
 def _other_processes() -> Suite:
@@ -114,8 +159,8 @@ def _sites(operations: list[str]) -> Suite:
         command("deploy sites"),
         Step("2,000 requests to the last site",
              lambda rig: rig.visit(f"a{rig.size - 1}.test", 2000)),
-        *views("apps", "status", "names", "events", "https", "balancer",
-               "backup sites.backup"),
+        *views("apps", "status", "names", "events", "https", "balancer"),
+        *_backup("sites"),
         command("export sites.jsonl"),
         *views("simulate sites.jsonl --wait=1mins",
                "migrate check sites.jsonl"),
@@ -237,7 +282,7 @@ def _instances(operations: list[str]) -> Suite:
         Step("master POST /teardown", lambda rig: rig.ask(
             "master", "POST", "/teardown",
             rig.expand("frameworkId=$framework").encode()),
-            "master GET /teardown", changes=False),
+            ("master GET /teardown",), changes=False),
     ])
 
 
@@ -288,7 +333,8 @@ def _jobs(operations: list[str]) -> Suite:
         command("deploy jobs"),
         command("run job0"),
         *views("jobs", "history job0", "why job0", "status", "names",
-               "export jobs.jsonl", "backup jobs.backup"),
+               "export jobs.jsonl"),
+        *_backup("jobs"),
         *_lists(operations, "chronos"),
         call("chronos GET /preview", "/preview?schedule=" + _NEVER),
         call("chronos GET /stats/{figure}", "/stats/median"),
@@ -319,8 +365,8 @@ def _secrets() -> Suite:
         call("master POST /secrets/*", secret, "third"),
         call("master GET /secrets"),
         call("master POST /secrets"),
-        *views("secret list", "secret list --deleted", "registry list",
-               "backup secrets.backup"),
+        *views("secret list", "secret list --deleted", "registry list", "log"),
+        *_backup("secrets"),
         command("secret set shop/key0", stdin="third"),
         command("secret rekey"),
         command("secret delete shop/key0"),
@@ -357,7 +403,7 @@ def _teams() -> Suite:
             "/quota", "/weights")),
         call("master DELETE /quota/*", "/quota/q$i"),
         Step("master DELETE /tokens/* for each", revoke,
-             "master DELETE /tokens/*"),
+             ("master DELETE /tokens/*",)),
         call("master DELETE /ui/users/*", user),
         call("master DELETE /ui/teams/*", team),
     ])
@@ -383,13 +429,17 @@ def _volumes() -> Suite:
         call("marathon GET /v2/quorate/transfers{id}",
              "/v2/quorate/transfers/db"),
         call("marathon GET /v2/quorate/reservations"),
+        dataclasses.replace(command("replace db/db-1"), covers=(
+            "mesos replace",
+            "marathon POST /v2/quorate/replicas{id}::replace")),
         call("marathon DELETE /v2/quorate/named-volumes{id}", volume),
         command("down db"),
     ])
 
 
 def all_suites(operations: list[str]) -> list[Suite]:
-    return [_services(operations), _chain(), _other_processes(),
+    return [_services(operations), _chain(), _stubborn_services(),
+            _apps_without_cgroups(), _other_processes(),
             _sites(operations), _pods(operations), _instances(operations),
             _waiting_apps(), _jobs(operations), _secrets(), _teams(),
             _volumes()]

@@ -28,8 +28,8 @@ _NAMESPACES = ["--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
 _UNSHARE = ["unshare", "--map-root-user", *_NAMESPACES,
             "sh", "-c", _SETUP, "sh"]
 _UNSHARE_AS_ROOT = ["unshare", *_NAMESPACES, "sh", "-c",
-                    'ip link set lo up && mount -n -t tmpfs none /run && "$@"; '
-                    "exit", "sh"]
+                    'ip link set lo up && mount -n -t tmpfs none /run && '
+                    'mount -n -t tmpfs none /dev/shm && "$@"; exit', "sh"]
 
 
 def enter(cgroups: bool = False) -> None:
