@@ -36,14 +36,15 @@ void HealthFlag::Poll() {
           ? ""
           : absl::StrCat("@1 set var ", haproxy::kUnfitVariable, " int(",
                          fit_ == true && !withdrawn_ ? 0 : 1, ");");
-  call_ =
-      CallMasterCli(loop_, haproxy_.socket_path(),
-                    absl::StrCat("experimental-mode on;", verdict,
-                                 "@1 get var ", haproxy::kProbedVariable,
-                                 ";@1 show info;@1 show servers state"),
-                    [this, changes = haproxy_.changes()](const auto& result) {
-                      OnListing(result.value_or(""), changes);
-                    });
+  call_ = CallMasterCli(
+      loop_, haproxy_.socket_path(),
+      absl::StrCat("experimental-mode on;", verdict, "@1 get var ",
+                   haproxy::kProbedVariable, ";@1 ",
+                   absl::StrJoin(crowding_.NextCommands(), ";@1 "),
+                   ";@1 show servers state"),
+      [this, changes = haproxy_.changes()](const auto& result) {
+        OnListing(result.value_or(""), changes);
+      });
 }
 
 void HealthFlag::OnListing(const std::string& output, uint64_t changes) {

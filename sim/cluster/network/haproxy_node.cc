@@ -157,8 +157,12 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
 
   void PollConnections() {
     poll_ = clock_.RunAfter(std::chrono::seconds(1), [this] {
-      const std::string info =
-          absl::StrCat("\nCurrConns: ", node_.connections(), "\n");
+      // All connections are to one frontend.
+      const uint64_t open = node_.connections();
+      std::string info = absl::StrCat("\nCurrConns: ", open, "\n");
+      if (crowding_.NextCommands().back().starts_with("show stat"))
+        absl::StrAppend(&info, "sites,FRONTEND,,,", open, ",0,",
+                        haproxy::Settings().max_connections, "\n");
       const haproxy::Crowding::State state =
           crowding_.Judge(info, clock_.Now());
       reporter_.SetFull(state.full);
