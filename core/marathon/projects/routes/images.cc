@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "core/definitions/json/read.h"
 #include "core/definitions/spec/id.h"
 #include "core/definitions/spec/resolved_image.h"
@@ -53,6 +54,15 @@ std::vector<RunSpec> ReadImageUsers(const Call& call, Problems& problems) {
   return specs;
 }
 
+// An answer depends on the logins, which are those of the service's team unless
+// it has a pull secret. So a team's groups share the lookups of one word.
+std::string ImageLookupKey(const Call& call, const RunSpec& spec) {
+  return absl::StrCat(call.query.Last("lookup").value_or(""), " ",
+                      spec.app()->container->image->pull_secret.empty()
+                          ? call.caller.PartyOf(spec.id).name
+                          : spec.id);
+}
+
 void WriteImageFacts(const std::string& name, const volumes::ImageFacts& facts,
                      answers::Lookup& out) {
   using volumes::ImageFacts;
@@ -80,12 +90,12 @@ http::Response LookUpImages(const Call& call) {
   Problems problems;
   const std::vector<RunSpec> specs = ReadImageUsers(call, problems);
   if (!problems.empty()) return ErrorResponse(problems.ToStatus());
-  const std::string key = LookupKey(call.id, call.query);
   answers::LookupList out;
   for (const RunSpec& spec : specs)
-    WriteImageFacts(spec.app()->container->image->name,
-                    call.projects.image_lookups.Poll(key, spec),
-                    *out.add_results());
+    WriteImageFacts(
+        spec.app()->container->image->name,
+        call.projects.image_lookups.Poll(ImageLookupKey(call, spec), spec),
+        *out.add_results());
   return AnswerResponse(out);
 }
 
