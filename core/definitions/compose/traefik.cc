@@ -509,7 +509,8 @@ void Traefik::AddRoutes(const Field& service, App& app) const {
     if (places.empty()) {
       rule.Refuse(
           "the router needs a rule of Host(`NAME`), with PathPrefix, && and "
-          "||; check its variables, or rewrite it");
+          "||, and at most 50 alternatives; check its variables, or rewrite "
+          "it");
       continue;
     }
 
