@@ -59,8 +59,10 @@ constexpr SwarmRun kRuns[] = {
      "steps=1073741823,step-drain=5,interrupt-drain=1,steps-overlap=0,step-"
      "rebalance=1"},
     {kStack, "steps=1,step-drain=1"},
+    {kStack, "steps=65535,step-drain=1,interrupt-drain=1,steps-attributes=0"},
     {kStack, "steps=3,step-stop=1,step-start=20"},
     {kStack, "steps=1,step-migrate=1"},
+    {kStack, "steps=4095,steps-file-secrets=1,step-deploy=1"},
     {kStack, "steps=63,steps-group=1,step-deploy=1"},
     {kStack, "steps=4095,steps-projects=2,steps-group=1,step-restart=1"},
     {kStack, "steps=7,step-deploy-job=1,step-run-job=20"},

@@ -24,7 +24,7 @@ constexpr char kObservations[] =
     "marathon/files: marathon/history marathon/restored "
     "marathon/unrecorded: chronos/state/ chronos/history chronos/orphan/ "
     "chronos/run/ chronos/notification/ master/master master/admitted "
-    "master/frameworks "
+    "master/frameworks master/network/service "
     "master/network/problem/ master/network/change/ "
     "master/network/webhook-queue/ master/network/operation/ "
     "marathon/operation:";
