@@ -68,6 +68,10 @@ def _status_number(pid: int, key: str) -> int:
     return int(text.split(f"\n{key}:")[1].split()[0])
 
 
+def _newest_haproxy() -> int:
+    return int(subprocess.check_output(["pgrep", "-nx", "haproxy"]))
+
+
 class _Watch(threading.Thread):
     """Finds the most CPU time that a daemon's event loop uses in one stall.
 
@@ -219,32 +223,28 @@ class Rig(contextlib.ExitStack):
     def _registry_requests(self) -> int:
         return int(self._registry.process.log.read_text().count(" HTTP/1.1"))
 
+    def await_site(self, site: str) -> None:
+        """Requests cannot tell, because an unknown site also gets 503."""
+        def has_loaded() -> bool:
+            first = _newest_haproxy()
+            time.sleep(2)
+            return site in routes.read_text() and _newest_haproxy() == first
+
+        routes = self.folder / "haproxy/work/routes.map"
+        self.await_true("HAProxy has " + site, has_loaded)
+
     def visit(self, site: str, count: int) -> None:
         """Sends requests to a site without instances. HAProxy is measured only
         here, because each change of its routes replaces the process."""
-        def ask() -> None:
-            answer = http_client.exchange(connection, "GET", "/",
-                                          headers={"Host": site})
-            if answer.status != 503:
-                raise OSError(f"{site} answers with {answer.status}")
-
-        def newest() -> int:
-            return int(subprocess.check_output(["pgrep", "-nx", "haproxy"]))
-
-        def has_loaded() -> bool:
-            first = newest()
-            time.sleep(2)
-            return site in routes.read_text() and newest() == first
-
-        # An unknown site also gets 503.
-        routes = self.folder / "haproxy/work/routes.map"
-        self.await_true("HAProxy has " + site, has_loaded)
-        pid = newest()
+        pid = _newest_haproxy()
         before = _cpu_seconds(pid)
         with contextlib.closing(
                 http_client.connect((HOST, SITES_PORT))) as connection:
             for _ in range(count):
-                ask()
+                answer = http_client.exchange(connection, "GET", "/",
+                                              headers={"Host": site})
+                if answer.status != 503:
+                    raise OSError(f"{site} answers with {answer.status}")
         self._others["haproxy"] = Usage(_cpu_seconds(pid) - before,
                                         _status_number(pid, "VmHWM") / 1024)
 
@@ -267,4 +267,9 @@ class Rig(contextlib.ExitStack):
             sample.programs[name] = Usage(
                 _cpu_seconds(pids[name]) - before[name],
                 _status_number(pids[name], "VmHWM") / 1024, watch.longest)
+        # One agent may get all tasks of the usual size.
+        both = sample.programs.pop("agent"), sample.programs.pop("agent2")
+        sample.programs["agents"] = Usage(sum(each.cpu for each in both),
+                                          max(each.peak_mib for each in both),
+                                          max(each.stall for each in both))
         sample.registry_requests = self._registry_requests() - requests

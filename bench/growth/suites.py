@@ -157,6 +157,7 @@ def _sites(operations: list[str]) -> Suite:
     return Suite("sites", 100, [
         prepare(write),
         command("deploy sites"),
+        prepare(lambda rig: rig.await_site(f"a{rig.size - 1}.test")),
         Step("2,000 requests to the last site",
              lambda rig: rig.visit(f"a{rig.size - 1}.test", 2000)),
         *views("apps", "status", "names", "events", "https", "balancer"),
@@ -417,8 +418,8 @@ def _volumes() -> Suite:
 
     volume = "/v2/quorate/named-volumes/shop/v$i"
     return Suite("volumes", 5, [
-        call("marathon POST /v2/quorate/named-volumes{id}", volume,
-             {"agentId": "$agent"}),
+        call("marathon POST /v2/quorate/named-volumes{id}",
+             volume + "?agentId=$agent"),
         prepare(write),
         command("deploy db"),
         *views("volume list", "replicas db/db"),
