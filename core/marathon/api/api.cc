@@ -139,6 +139,24 @@ EventStream::Audience AudienceOf(const Event& event) {
   }
 }
 
+// group_change_success names no app, and strict clients reject a further key.
+// So an event of our own precedes it if the change has at most one app or pod,
+// and spares load balancers and name servers a read of all services.
+void PublishEvent(const Event& event, EventStream& stream) {
+  if (event.type == Event::Type::kGroupChangeSuccess &&
+      event.plan->change->specs.size() <= 1) {
+    const auto& specs = event.plan->change->specs;
+    const std::string id(specs.empty() ? kRootId : specs.begin()->first);
+    stream.Publish(
+        "quorate_change_event", event.time,
+        [&](ObjectWriter& out) { out.Put("runSpecId", id); },
+        AudienceOf(event));
+  }
+  stream.Publish(
+      EventTypeName(event.type), event.time,
+      [&](ObjectWriter& out) { WriteEvent(event, out); }, AudienceOf(event));
+}
+
 // Calls the route's handler if the caller has what the route needs.
 http::Response Run(const Route& route, const Call& call) {
   const bool changes_id = route.need.right == rights::Right::kDeploy &&
@@ -196,12 +214,8 @@ Api::Api(Engine& engine, Features features, framework_host::FrameworkHost& host,
           clock, options_.event_stream_max_outstanding_messages,
           [this](bool has_subscribers) {
             if (!has_subscribers) return engine_.SetObserver(nullptr);
-            engine_.SetObserver([this](const Event& event) {
-              events_->Publish(
-                  EventTypeName(event.type), event.time,
-                  [&](ObjectWriter& out) { WriteEvent(event, out); },
-                  AudienceOf(event));
-            });
+            engine_.SetObserver(
+                [this](const Event& event) { PublishEvent(event, *events_); });
           })),
       requests_(std::make_unique<RequestMetrics>(clock)),
       warnings_(std::make_unique<WarningCache>()) {
