@@ -276,8 +276,13 @@ void Api::Serve(http::Request request, http::Responder responder) {
 void Api::ServeLookup(const http::Request& request, const std::string& path,
                       http::Responder responder) {
   const Query query = Query::Parse(request.target).value_or(Query());
-  const std::string key = LookupKey(
-      FindRoute(request.method, path, engine_.state().catalog).id, query);
+  // Groups share the lookups of images, whose keys begin with the word.
+  const std::string key =
+      path.starts_with("/v2/quorate/images/")
+          ? query.Last("lookup").value_or("")
+          : LookupKey(
+                FindRoute(request.method, path, engine_.state().catalog).id,
+                query);
   uint32_t wait_ms = 0;
   // The handler checks the request and asks the agents. It may be repeated.
   if (!absl::SimpleAtoi(query.Last("waitMs").value_or(""), &wait_ms) ||
