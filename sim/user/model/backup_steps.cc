@@ -76,6 +76,29 @@ bool BackUp(Model& m, Volume& volume, int keep, const std::string& flags) {
   return true;
 }
 
+bool BackUpDuringRun(Model& m) {
+  Volume* const volume = m.AnyVolume([&](const Volume& each) {
+    const Project& project = m.ProjectOf(each.app);
+    return !project.is_group && each.app == project.IdOf("db") &&
+           project.state.contains("db") && IsSound(m, each) &&
+           project.ReleaseOf(project.state.at("db")).storage ==
+               Storage::kOneVolume;
+  });
+  // A schedule would remember --stop, and then stop the service at any time.
+  if (volume == nullptr || m.overlaps() || m.Knob("step-schedule") != 0)
+    return false;
+  Project& project = m.ProjectOf(volume->app);
+  State file = project.state;
+  Release& job = Renew(m, project, file, kScheduled);
+  job.reads_db = true;
+  job.avoided_host.clear();
+  if (!Deploy(m, project, file)) return true;
+  MayAwaitRun(m, project);
+  m.Disturb(volume->app);
+  BackUp(m, *volume, 3, " --stop");
+  return true;
+}
+
 bool MayHaveSchedules(Model& m) {
   return m.Knob("step-schedule") + m.Knob("step-back-up-project") != 0;
 }

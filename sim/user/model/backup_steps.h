@@ -35,6 +35,8 @@ bool BackUp(Model& m, Volume& volume, int keep, const std::string& flags);
 void BackUpService(Model& m);
 
 bool BackUpOnce(Model& m);
+// Deploys a job that reads the database, and stops that for a backup.
+bool BackUpDuringRun(Model& m);
 bool BackUpProject(Model& m);
 bool Schedule(Model& m);
 bool BeginEmpty(Model& m);

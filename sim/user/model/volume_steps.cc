@@ -610,6 +610,7 @@ void RedeemData(Model& m) {
 
 std::vector<Step> VolumeSteps() {
   return {{"step-back-up", 6, BackUpOnce},
+          {"step-back-up-in-run", 3, BackUpDuringRun},
           {"step-schedule", 3, Schedule},
           {"step-restore", 5, Restore},
           {"step-restore-as", 2, RestoreUnderANewName},
