@@ -422,6 +422,11 @@ bool JoinUpgrade(Model& m) {
     RestartService(m, *project,
                    "restart --no-pull --force " + project->IdOf(id));
   }
+  // A rollback is refused while the project has two deployments.
+  for (int i = 0; i < 20; ++i, m.stack.world.RunFor(500ms)) {
+    const auto running = m.Deployments(*project);
+    if (!running || running->size() < 2) break;
+  }
   RollBackProject(m, *project);
   return true;
 }
