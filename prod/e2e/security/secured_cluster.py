@@ -45,6 +45,7 @@ class SecuredClusterTest(unittest.TestCase):
     MASTERS = 1
     SERVERS = PROGRAMS
     FRAMEWORKS: tuple[str, ...] = ()
+    AGENT_FLAGS: tuple[str, ...] = ()
     folder: pathlib.Path
     files: pathlib.Path
     layout: local.Layout
@@ -65,7 +66,7 @@ class SecuredClusterTest(unittest.TestCase):
             master_flags=("--proxy_to_leader",
                           f"--audit_log={cls.folder}/audit.log"),
             agent_flags=("--registration_backoff_factor=10ms",
-                         "--no-switch_user"))
+                         "--no-switch_user", *cls.AGENT_FLAGS))
         cls.agent = cls.layout.agent_port(0)
         cls.cluster = local.LocalCluster(
             cls.folder, cls.SERVERS, cls.layout, report=lambda _: None,
