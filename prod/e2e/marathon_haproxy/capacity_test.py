@@ -8,6 +8,7 @@ import ssl
 import struct
 import subprocess
 import sys
+import time
 import unittest
 import uuid
 
@@ -104,6 +105,25 @@ class CapacityTest(BridgeTest):
             visitors.append(visitor.sock)
         await_true("the last visitor's idle connection is closed",
                    lambda: select.select(visitors[-1:], [], [], 0)[0])
+
+    def test_the_sum_of_two_ports_does_not_count_as_one_full_port(self):
+        self.relaunch(f"--max_connections={LIMIT}")
+        for name, port in zip("ab", self.ports):
+            self.put(name, port, MODE="tcp")
+            self.await_service(port)
+        warnings = self.bridge.count_in_log("--max_connections,")
+
+        def connect(count):
+            for port in self.ports[:2] * (count // 2):
+                self.enterContext(socket.create_connection((HOST, port)))
+
+        connect(LIMIT + 4)
+        time.sleep(3)  # Several polls.
+        self.assertEqual(
+            self.bridge.count_in_log("--max_connections,"), warnings)
+        connect(12)  # This reaches the limit on the sum.
+        await_true("HAProxy is crowded", lambda: self.bridge.count_in_log(
+            "--max_connections,") > warnings)
 
     def test_a_full_load_balancer_answers_probes_and_is_reported(self):
         self.relaunch(f"--max_connections={LIMIT}")
