@@ -137,6 +137,15 @@ END
         self.assertEqual(host.run("cat /run/claims"),
                          f"{FLOATING} 10.0.0.1\n" * 2)
 
+    def check_the_address_without_the_socket(self, host):
+        """The HAProxy of release 3.5 has only the port."""
+        claims = host.run("cat /run/claims")
+        # Two failed checks, a second apart, would end the claim.
+        host.run("rm /var/lib/marathon-haproxy/health.sock; sleep 5")
+        self.assertIn(FLOATING, host.run(
+            "test ! -e /var/lib/marathon-haproxy/health.sock; ip -4 address"))
+        self.assertEqual(host.run("cat /run/claims"), claims)
+
     def test_from_one_host_to_three(self):
         site = self.site = self.enterContext(
             founded.Site(founded.layers("keepalived")))
@@ -146,6 +155,7 @@ END
         with self.subTest("the host's network"):
             self.check_the_hosts_network(first)
         self.check_setting_the_address(first)
+        self.check_the_address_without_the_socket(first)
 
         others = [site.boot(number) for number in (2, 3)]
         for host in others:
