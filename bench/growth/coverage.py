@@ -26,6 +26,8 @@ _LEFT_OUT = {
         master POST /ui/settings""",
     "It grows with the logs, but needs systemd hosts without a quorum": """
         mesos recover""",
+    "It shows the members of one log, and needs a replica's certificate": """
+        mesos log""",
     "It needs ZooKeeper, and makes an empty log": """
         mesos reinitialize""",
     "It checks one password, and makes or ends one token": """

@@ -366,7 +366,7 @@ def _secrets() -> Suite:
         call("master POST /secrets/*", secret, "third"),
         call("master GET /secrets"),
         call("master POST /secrets"),
-        *views("secret list", "secret list --deleted", "registry list", "log"),
+        *views("secret list", "secret list --deleted", "registry list"),
         *_backup("secrets"),
         command("secret set shop/key0", stdin="third"),
         command("secret rekey"),
@@ -430,10 +430,10 @@ def _volumes() -> Suite:
         call("marathon GET /v2/quorate/transfers{id}",
              "/v2/quorate/transfers/db"),
         call("marathon GET /v2/quorate/reservations"),
+        call("marathon DELETE /v2/quorate/named-volumes{id}", volume),
         dataclasses.replace(command("replace db/db-1"), covers=(
             "mesos replace",
             "marathon POST /v2/quorate/replicas{id}::replace")),
-        call("marathon DELETE /v2/quorate/named-volumes{id}", volume),
         command("down db"),
     ])
 
