@@ -13,9 +13,10 @@ from collections.abc import Callable
 from typing import Any
 
 from prod.e2e.harness.harness import HOST, await_true, new_folder
-from prod.e2e.images.registry import Registry, busybox_layer
+from prod.e2e.images.registry import Entry, Registry, busybox_layer, tar
 from prod.e2e.images.single_agent import isolate_or_skip
-from prod.e2e.marathon.fixture import MarathonTest
+from prod.e2e.marathon.fixture import FAILED, MarathonTest
+from prod.local import http_client
 
 Json = dict[str, Any]
 # Only a project with an instance gets versions.
@@ -80,6 +81,11 @@ class LimitsTest(MarathonTest):
         self.assertIn(refusal,
                       self.run_deploy(make(limit + 1), *flags, status=1))
 
+    def master(self, method: str, target: str,
+               body: bytes | None = None) -> http_client.Response:
+        return http_client.request(
+            (HOST, self.cluster.layout.master_port(0)), method, target, body)
+
     def test_built_services(self) -> None:
         shutil.copy("/bin/busybox", self.folder)
         self.write("Dockerfile", 'FROM scratch\nCOPY busybox /\n'
@@ -121,6 +127,29 @@ class LimitsTest(MarathonTest):
             "secrets": {"key": {"file": self.write("key", "x" * size)}}},
             "512 KiB")
 
+    def test_the_secrets_of_a_task(self) -> None:
+        def make(size: int) -> Json:
+            sizes = [min(size - at, 512 << 10)
+                     for at in range(0, size, 512 << 10)]
+            files = dict(zip(named("s", len(sizes)), sizes))
+            return {**self.project(**RUNNING, secrets=list(files)), "secrets": {
+                name: {"file": self.write(name, "x" * files[name])}
+                for name in files}}
+
+        self.run_deploy(make(2 << 20))
+        self.assertIn("2 MiB in all",
+                      self.run_deploy(make((2 << 20) + 1), status=FAILED))
+
+    def test_the_secrets_of_a_scope(self) -> None:
+        for scope, count, size, refusal in (("many", 1000, 1, "1000"),
+                                            ("large", 32, 512 << 10, "16 MiB")):
+            for name in named(f"/secrets/{scope}/s", count):
+                answer = self.master("PUT", name, b"x" * size)
+                self.assertLess(answer.status, 300, name + answer.text)
+            answer = self.master("PUT", f"/secrets/{scope}/more", b"x")
+            self.assertGreaterEqual(answer.status, 400)
+            self.assertIn(refusal, answer.text)
+
     def test_versions(self) -> None:
         for number in range(11):
             self.run_deploy(self.project(**RUNNING, environment={"N": number}))
@@ -130,6 +159,16 @@ class LimitsTest(MarathonTest):
     def test_the_size_of_a_file(self) -> None:
         self.check(1 << 20, lambda size: (
             json.dumps(self.project()) + "\n#").ljust(size, "x"), "1 MiB")
+
+    def test_the_size_of_a_pasted_file(self) -> None:
+        def paste(size: int, status: int) -> str:
+            text = (json.dumps(self.project()) + "\n#").ljust(size, "x")
+            return self.call("PUT", "/v2/quorate/sources/pasted",
+                             {"file": text, "hold": True}, status).text
+
+        paste(256 << 10, 200)
+        self.assertIn("262144 bytes", paste((256 << 10) + 1, 422))
+        self.call("DELETE", "/v2/quorate/sources/pasted", status=200)
 
     def test_files(self) -> None:
         self.check(2000, lambda count: self.project(env_file=[
@@ -159,6 +198,12 @@ class LimitsTest(MarathonTest):
 
         self.check(16, make, "16 deep", "--dry-run")
 
+    def test_levels_of_extends(self) -> None:
+        self.check(16, lambda levels: {"services": {
+            "s0": self.service(),
+            **{f"s{n + 1}": {"extends": f"s{n}"} for n in range(levels)}}},
+            "16 deep", "--dry-run")
+
     def test_levels_of_defaults(self) -> None:
         self.check(16, lambda levels: self.project(
             environment={"A": "${B:-" * levels + "}" * levels}), "16",
@@ -168,6 +213,16 @@ class LimitsTest(MarathonTest):
         self.check(10_000, lambda count: self.project(env_file=self.write(
             "env", "".join(name + "=1\n" for name in named("V", count)))),
             "10,000 variables")
+
+    def test_inserted_bytes(self) -> None:
+        self.write(".env", f"ONE=x\nMANY={'x' * (64 << 10)}\n")
+
+        def make(size: int) -> Json:
+            uses = ["$MANY"] * (size >> 16) + ["$ONE"] * (size & 0xffff)
+            # In a service, they would count twice towards the project's bytes.
+            return {"x-data": uses, **self.project()}
+
+        self.check(16 << 20, make, "insert 16 MiB", "--dry-run")
 
     def test_the_ports_of_a_service(self) -> None:
         self.check(256, lambda count: self.project(
@@ -189,6 +244,47 @@ class LimitsTest(MarathonTest):
             **self.project(volumes=[
                 f"{name}:/{name}" for name in named("v", count)]),
             "volumes": dict.fromkeys(named("v", count))}, "100 items")
+
+    def test_named_volumes(self) -> None:
+        agent = self.master("GET", "/slaves").json["slaves"][0]["id"]
+        path = "/v2/quorate/named-volumes/many/"
+
+        def count(state: str) -> int:
+            return sum(each["state"] == state for each in self.get(
+                "/v2/quorate/volumes/many?deleted=true")["volumes"])
+
+        for name in named("v", 1000):
+            self.call("POST", f"{path}{name}?agentId={agent}", status=200)
+        self.assertIn("has 1000 named volumes", self.call(
+            "POST", f"{path}more?agentId={agent}", status=409).text)
+        await_true("the agent has them all", lambda: count("idle") == 1000)
+        for name in named("v", 201):
+            self.call("DELETE", f"{path}{name}?keep=true", status=200)
+        await_true("the oldest is destroyed", lambda: count("deleted") == 200)
+
+    def test_replicas_with_a_volume_each(self) -> None:
+        self.check(50, lambda count: {
+            **self.project(scale=count, volumes=["rows:/data"]),
+            "volumes": {"rows": {"name": "rows-{{.Task.Slot}}"}}},
+            "at most 50", "--dry-run")
+
+    def test_the_volumes_of_an_image(self) -> None:
+        def make(count: int) -> Json:
+            return self.project(**RUNNING, image=self.registry.push(
+                f"volumes{count}", [busybox_layer()], Cmd=["sleep", "600"],
+                Volumes={name: {} for name in named("/v", count)}))
+
+        self.check(100, make, "100 VOLUMEs")
+
+    def test_the_layers_of_an_image(self) -> None:
+        def make(count: int) -> Json:
+            layers = [tar(Entry(name)) for name in named("f", count - 1)]
+            return self.project(**RUNNING, image=self.registry.push(
+                f"layers{count}", [busybox_layer(), *layers],
+                Cmd=["sleep", "600"]))
+
+        self.run_deploy(make(190))
+        self.assertIn("190", self.run_deploy(make(191), status=FAILED))
 
     def test_host_paths(self) -> None:
         shared = new_folder()
@@ -218,6 +314,13 @@ class LimitsTest(MarathonTest):
 
         self.check(4096, make, "4,096")
 
+    def test_levels_of_an_upload(self) -> None:
+        def make(levels: int) -> Json:
+            self.write("site" + "/d" * (levels - 1) + "/file", "")
+            return self.project(volumes=["./site:/site:ro"])
+
+        self.check(32, make, "at most 32 names")
+
     def test_private_files_of_an_upload(self) -> None:
         def make(count: int) -> Json:
             for name in named("keys/", count):
@@ -235,6 +338,20 @@ class LimitsTest(MarathonTest):
         for kind in ("post_start", "pre_stop"):
             self.check(16, lambda count: self.project(
                 **{kind: [{"command": "true"}] * count}), "16")
+
+    def test_the_size_of_hooks(self) -> None:
+        def make(size: int) -> Json:
+            stored = '{"postStart":[{"command":[""]}]}'
+            return self.project(
+                post_start=[{"command": ["x" * (size - len(stored))]}])
+
+        self.check(64 << 10, make, "64 KiB")
+
+    def test_alternatives_of_a_rule(self) -> None:
+        self.check(50, lambda count: self.project(expose=[80], labels={
+            "traefik.http.routers.a.rule": " || ".join(
+                f"Host(`{name}.test`)" for name in named("h", count))}),
+            "50 alternatives")
 
     def test_labels_for_traefik(self) -> None:
         self.check(200, lambda count: self.project(expose=[80], labels={
