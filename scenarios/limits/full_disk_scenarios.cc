@@ -6,12 +6,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/json/copy.h"
-#include "core/base/json/value.h"
 #include "scenarios/limits/calm_site.h"
 #include "scenarios/scenario.h"
 #include "sim/cluster/frameworks/api_client.h"
-#include "sim/world/script.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -31,8 +28,6 @@ sim::Plan DrawFullDiskPlan(uint64_t seed) {
   plan.Add({"full-ms", Kind::kTime, random->Below(200000), 0, 1000000});
   // Large secrets arrive before any master knows that its disk is full.
   plan.Add({"burst", Kind::kOption, random->Below(3) == 0, 0, 1});
-  plan.Add({"restarts", Kind::kSize, random->Below(3), 0, 2});
-  plan.Add({"restarted-hosts", Kind::kSet, 1 + random->Below(7), 1, 7});
   return plan;
 }
 
@@ -55,31 +50,18 @@ class FullDiskSwarm {
         site_.kiosk.Deploy(site_.kiosk.Service("web", site_.kiosk.kForever)));
     site_.ExpectSuccess(StoreSecret());
     leader_ = &cluster_.AwaitLeader(30s);
-    uint64_t epoch = leader_->epoch();
-    const std::string task = TaskOfService();
-    client_.set_authorization(mesos_.login);
-    connected_ = CountConnected();
+    const uint64_t epoch = leader_->epoch();
     SetFull(true);
     if (plan_.at("burst") != 0) SendBurst();
     UseUpReserve();
     world_.RunFor(30s + std::chrono::milliseconds(plan_.at("full-ms")));
-    CheckNothingEnded(epoch, task);
+    CheckNothingEnded(epoch);
     CheckReads();
-    // A burst may take all of so small a journal, and leave none for elections.
-    const uint64_t restarts = plan_.at("burst") != 0 ? 0 : plan_.at("restarts");
-    for (uint64_t i = 0; i < restarts && !world_.failure(); ++i) {
-      RestartMasters();
-      epoch = leader_->epoch();
-      // This outlasts the time in which agents must return to a new leader.
-      if (i > 0) world_.RunFor(11min);
-      CheckNothingEnded(epoch, task);
-      CheckReads();
-    }
     SetFull(false);
     world_.RunFor(30s);
     site_.ExpectSuccess(StoreSecret());
     CheckSecrets();
-    CheckNothingEnded(epoch, task);
+    CheckNothingEnded(epoch);
   }
 
  private:
@@ -89,43 +71,7 @@ class FullDiskSwarm {
       for (sim::Node* node :
            site_.stack.product.hosts.Beside(*cluster_.masters()[i]))
         node->files().SetFull(full);
-      sim::FileSystem& files = cluster_.masters()[i]->files();
-      if (const auto filler = files.Locate("/filler", {});
-          filler.ok() && filler->node != nullptr)
-        files.Link(*filler->directory, filler->name, nullptr);
     }
-  }
-
-  // Lets a master that does not run gain space by deleting its reserve's file.
-  // That must outweigh LevelDB's memtable, as it does in production.
-  void FillWithFile(sim::MasterNode& master) {
-    sim::FileSystem& files = master.files();
-    files.SetFull(false);
-    master.ChangeFlags([&files](master::MasterOptions& flags) {
-      flags.log_reserve_bytes = 1 << 20;
-      sim::AppendToFile(files, flags.work_dir + "/replicated_log/reserve",
-                        std::string(flags.log_reserve_bytes / 2, 'x'));
-    });
-    sim::AppendToFile(files, "/filler",
-                      std::string(files.capacity - files.used(), 'x'));
-  }
-
-  void RestartMasters() {
-    const auto& masters = cluster_.masters();
-    for (size_t i = 0; i < masters.size(); ++i) {
-      if (masters.size() > 1 && (plan_.at("restarted-hosts") >> i & 1) == 0)
-        continue;
-      masters[i]->Kill();
-      if (masters[i]->files().full()) FillWithFile(*masters[i]);
-      masters[i]->Restart();
-    }
-    world_.RunFor(30s);
-    leader_ = &cluster_.AwaitLeader(30s);
-  }
-
-  std::string TaskOfService() const {
-    const sim::stack::Instance* instance = site_.kiosk.Only("web");
-    return instance == nullptr ? "" : instance->task_id();
   }
 
   Exit StoreSecret() {
@@ -138,6 +84,7 @@ class FullDiskSwarm {
   }
 
   void SendBurst() {
+    client_.set_authorization(mesos_.login);
     for (const char* name : {"/secrets/shop/large1", "/secrets/shop/large2"})
       SendLargeSecret(name, 6);
     world_.RunUntil([this] { return client_.in_flight() == 0; }, 2min);
@@ -158,7 +105,7 @@ class FullDiskSwarm {
         });
   }
 
-  // A simulated journal takes at most about 100 changes.
+  // A simulated journal takes about 100 changes.
   void UseUpReserve() {
     int refusals = 0;
     for (int i = 0; i < (lacks_quorum_ ? 600 : 150) && refusals < 3; ++i) {
@@ -176,14 +123,14 @@ class FullDiskSwarm {
       world_.Fail("the reserve of the full disks never ends");
   }
 
-  void CheckNothingEnded(uint64_t epoch, const std::string& task) {
+  void CheckNothingEnded(uint64_t epoch) {
     for (sim::Node* node : site_.stack.product.nodes) {
       if (!node->running())
         world_.Fail(absl::StrCat("a full disk has ended ", node->name(), ": ",
                                  node->ended()->message));
     }
     if (leader_->epoch() != epoch) world_.Fail("a full disk has ended a term");
-    if (task.empty() || TaskOfService() != task)
+    if (site_.kiosk.Only("web") == nullptr)
       world_.Fail("a full disk has ended a service");
   }
 
@@ -197,22 +144,7 @@ class FullDiskSwarm {
     site_.Expect(!absl::StrContains(status.output, "only the leading master"),
                  "the problems are listed", status);
     site_.ExpectSuccess(mesos_.Run("agents"));
-    if (const std::string now = CountConnected(); now != connected_)
-      world_.Fail(
-          absl::StrCat("a full disk has left ", now, " of ", connected_));
     CheckSecrets();
-  }
-
-  std::string CountConnected() {
-    const json::Value metrics =
-        json::Parse(
-            client_.Call(leader_->address(), "GET", "/metrics/snapshot").body)
-            .value_or(json::Value());
-    if (metrics["master/slaves_active"].is_null())
-      world_.Fail("the leader has no metrics");
-    return absl::StrCat(
-        json::ToText(metrics["master/slaves_active"]), " agents and ",
-        json::ToText(metrics["master/frameworks_active"]), " frameworks");
   }
 
   void CheckSecrets() {
@@ -234,12 +166,10 @@ class FullDiskSwarm {
   const uint64_t full_hosts_;  // One bit for each master.
   const bool lacks_quorum_;
   sim::MasterNode* leader_ = nullptr;
-  std::string connected_;               // Before the disks fill.
   std::map<std::string, bool> stored_;  // Whether each secret was accepted.
 };
 
 // A full disk refuses changes at once, and ends no process, term or service.
-// Masters that are restarted on it lead again.
 const Registration full_disk_swarm({"Swarm.FullDisk", nullptr, DrawFullDiskPlan,
                                     [](sim::World& world,
                                        const sim::Plan& plan) {

@@ -41,12 +41,6 @@ Storage::Options StorageOptions(const LogOptions& options,
   return storage;
 }
 
-// The part of a full disk's journal that the application's changes leave for
-// the entries with which later leaders begin.
-uint64_t BytesForElections(const LogOptions& options) {
-  return std::min<uint64_t>(options.segment_bytes / 4, 1 << 20);
-}
-
 }  // namespace
 
 LocalReplica::LocalReplica(io::Environment& environment,
@@ -263,9 +257,8 @@ void LocalReplica::OnWrite(const MemberId& from, Write* write, bool is_alone,
 
 bool LocalReplica::AppendsOnFullDisk() const {
   return options_.appends_on_full_disk && persistence_.disk_full() &&
-         persistence_.free_bytes() > acceptor_->pending_bytes() +
-                                         2 * MaxBytesOnReserve(options_) +
-                                         BytesForElections(options_) &&
+         persistence_.free_bytes() >
+             acceptor_->pending_bytes() + 2 * MaxBytesOnReserve(options_) &&
          acceptor_->learned_upto() > last_unfit_;
 }
 

@@ -148,7 +148,6 @@ void ProposerDriver::OnPromiseReply(const MemberId& from,
                                     const PromiseReply& reply) {
   if (!proposer_) return;
   Proposer::Output output;
-  proposer_->set_spares_votes(replica_.disk().disk_full());
   proposer_->OnPromiseReply(from, reply, &output);
   if (proposer_->HasPromised(from)) on_promised_(from);
   CarryOut(std::move(output));
@@ -157,7 +156,6 @@ void ProposerDriver::OnPromiseReply(const MemberId& from,
 void ProposerDriver::OnSlotReply(const MemberId& from, const SlotReply& reply) {
   if (!proposer_) return;
   Proposer::Output output;
-  proposer_->set_spares_votes(replica_.disk().disk_full());
   proposer_->OnSlotReply(from, reply, &output);
   CarryOut(std::move(output));
 }

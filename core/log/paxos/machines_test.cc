@@ -342,41 +342,6 @@ TEST(Proposer, GoesOnWhenItLearnsThatFewerPromisesAreNeeded) {
   EXPECT_EQ(proposer.phase(), Proposer::Phase::kWrite);
 }
 
-TEST(Proposer, SparesOnlyTheVotesForWhatIsChosen) {
-  const struct {
-    const char* name;
-    bool spares;
-    uint64_t round_of_b;
-    uint64_t end_of_b;
-    bool is_adopted;
-  } kCases[] = {{"a quorum has voted", true, 2, 3, true},
-                {"the disk has space", false, 2, 3, false},
-                {"the ballots differ", true, 1, 3, false},
-                {"it is a last vote", true, 2, 2, false}};
-  for (const auto& each : kCases) {
-    Proposer proposer("A", {"A", "B", "C"}, {3, "A"}, 1);
-    proposer.set_spares_votes(each.spares);
-    Proposer::Output out;
-    proposer.Start(&out);
-    const auto promise = [&](const char* from, uint64_t round, uint64_t end) {
-      PromiseReply reply;
-      *reply.mutable_ballot() = *reply.mutable_promised() = ToProto({3, "A"});
-      reply.set_result(OK);
-      reply.set_end(end);
-      reply.set_from_position(1);
-      reply.mutable_slot()->set_state(SlotProto::ACCEPTED);
-      *reply.mutable_slot()->mutable_ballot() = ToProto({round, "C"});
-      *reply.mutable_slot()->mutable_entry() = *Text("v");
-      proposer.OnPromiseReply(from, reply, &out);
-    };
-    promise("A", 2, 3);
-    promise("B", each.round_of_b, each.end_of_b);
-    EXPECT_EQ(out.chosen.size(), each.is_adopted ? 1u : 0u) << each.name;
-    EXPECT_EQ(proposer.phase() == Proposer::Phase::kWrite, !each.is_adopted)
-        << each.name;
-  }
-}
-
 // A leads ABC in round 1 and epoch 1, and has begun to raise its ballot above
 // round 4.
 class RaisingLeader {

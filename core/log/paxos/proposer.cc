@@ -286,19 +286,6 @@ bool Proposer::Take(const std::map<MemberId, SlotProto>& slots, Output* out) {
   return knows != nullptr;
 }
 
-// Whether a quorum has voted at `ballot`. A member's last vote does not count,
-// because a crash may have kept it out of the journal; see Acceptor::Accept.
-bool Proposer::IsChosen(const std::map<MemberId, SlotProto>& slots,
-                        const BallotProto& ballot) const {
-  size_t votes = 0;
-  for (const auto& [member, slot] : slots) {
-    votes += slot.state() == SlotProto::ACCEPTED &&
-             FromProto(slot.ballot()) == FromProto(ballot) &&
-             promised_.at(member).end > position_ + 1;
-  }
-  return votes >= write_quorum();
-}
-
 void Proposer::Decide(Output* out) {
   std::map<MemberId, SlotProto> slots = KnownSlots();
   if (Take(slots, out)) return;
@@ -315,16 +302,9 @@ void Proposer::Decide(Output* out) {
   switch (decision.kind) {
     case Decision::Kind::kWait:
       return;
-    case Decision::Kind::kForced: {
-      auto entry = std::make_shared<EntryProto>(decision.slot->entry());
-      if (!spares_votes_ || leading() ||
-          !IsChosen(slots, decision.slot->ballot()))
-        return WriteEntry(std::move(entry), false, out);
-      std::string hash = EntryHash(*entry);
-      out->chosen.push_back(
-          {position_, std::move(entry), std::move(hash), false});
-      return;  // OnLearned continues.
-    }
+    case Decision::Kind::kForced:
+      return WriteEntry(std::make_shared<EntryProto>(decision.slot->entry()),
+                        false, out);
     case Decision::Kind::kFree:
       break;
   }

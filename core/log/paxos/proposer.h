@@ -72,10 +72,6 @@ class Proposer {
   // Distinguishes the LEADER entry from that of a copied or reverted member.
   void set_boot_nonce(uint64_t nonce) { boot_nonce_ = nonce; }
 
-  // A full disk has no room to repeat the votes that a restart has left
-  // unlearned. While this is set, entries that prove to be chosen are adopted.
-  void set_spares_votes(bool spares) { spares_votes_ = spares; }
-
   void Start(Output* out);
   void OnPromiseReply(const MemberId& from, const PromiseReply& reply,
                       Output* out);
@@ -158,8 +154,6 @@ class Proposer {
   void Query(Output* out);
   void Decide(Output* out);
   bool Take(const std::map<MemberId, SlotProto>& slots, Output* out);
-  bool IsChosen(const std::map<MemberId, SlotProto>& slots,
-                const BallotProto& ballot) const;
   std::map<MemberId, SlotProto> KnownSlots() const;
   void WriteEntry(Entry entry, bool own, Output* out);
   void SendWrite(const MemberId& to, Output* out) const;
@@ -177,7 +171,6 @@ class Proposer {
   uint64_t position_;
   uint64_t highest_round_ = 0;
   std::optional<uint64_t> boot_nonce_;
-  bool spares_votes_ = false;
 
   // Includes the promises of non-members.
   std::map<MemberId, Promised> promised_;

@@ -70,7 +70,6 @@ void Persistence::Open(OnOpened done) {
         stored_upto_ = opened->state.settled;
         room_ = storage_->room();
         const bool full = opened->state.disk_full;
-        lacks_reserve_ = full;
         done(std::move(opened->state));
         if (full) {
           OnRecordsStatus(absl::ResourceExhaustedError("the reserve is used"));
@@ -208,9 +207,7 @@ void Persistence::StoreGathered() {
   auto status = std::make_shared<absl::Status>();
   records_->Run(
       [this, status, entries = std::exchange(gathered_, {})] {
-        *status = lacks_reserve_
-                      ? absl::ResourceExhaustedError("the reserve is used")
-                      : storage_->Absorb(entries);
+        *status = storage_->Absorb(entries);
       },
       [this, status, bytes] {
         backlog_bytes_ -= bytes;
@@ -332,9 +329,8 @@ void Persistence::TryAgain() {
       [this, status, entries = std::move(entries), base = base_] {
         *status = storage_->Reopen();
         if (status->ok()) *status = storage_->DeleteBelow(base);
-        if (status->ok()) *status = storage_->TakeReserve();
-        if (status->ok()) lacks_reserve_ = false;
         if (status->ok()) *status = storage_->Absorb(entries);
+        if (status->ok()) *status = storage_->TakeReserve();
       },
       [this, status] {
         if (absl::IsResourceExhausted(*status)) {

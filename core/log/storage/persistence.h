@@ -118,9 +118,6 @@ class Persistence {
   uint64_t base_ = 0;
   uint64_t stored_upto_ = 0;
   bool disk_full_ = false;
-  // A start has used the reserve. No entry takes the space that is left of it,
-  // because the next start needs that. After Open, only `records_` uses this.
-  bool lacks_reserve_ = false;
   // The entries absorbed since the last checkpoint. They are absorbed again if
   // the records must be reopened.
   std::vector<LearnedEntry> absorbed_;
