@@ -453,6 +453,16 @@ TEST_F(ComposeTest, ExtendsIsChargedForTheServiceThatItTakes) {
   EXPECT_EQ(At("s499.args"), "[a,b,499]");
 }
 
+TEST_F(ComposeTest, AServiceIsChargedOnceForEachUse) {
+  files_["/shop/.env"] = "MANY=" + std::string(64 << 10, 'x');
+  std::string file = "services:\n  a: {image: i, x-data: [$MANY";
+  for (int i = 1; i < 256; ++i) file += ", $MANY";
+  file += "]}\n";
+  EXPECT_EQ(Read(file), "");
+  const std::string error = Read(file + "  b: {extends: a}\n");
+  EXPECT_TRUE(absl::StrContains(error, "32 MiB")) << error;
+}
+
 TEST_F(ComposeTest, AnIncludedProjectExtendsWithItsOwnVariables) {
   const std::string extends = "extends: {file: base.yml, service: base}";
   files_["/shop/base.yml"] = "services: {base: {command: ['${A:-outer}']}}";

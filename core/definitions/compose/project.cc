@@ -380,7 +380,6 @@ class Loader {
 
   Node Extended(const Node& service, const Node& document, const Scope& scope) {
     const Node& extends = service["extends"];
-    if (!Charge(service)) return {};
     if (extends.is_null() || !HasOnly(extends, {"file", "service"}) ||
         !MayDescend(scope, extends))
       return service;
@@ -395,6 +394,7 @@ class Loader {
           absl::StrCat("there is no service '", extends["service"].text,
                        "' to extend; correct its name or its file"));
     }
+    if (!Charge(base)) return {};
     Node result = Extended(base, home, inner);
     Merge(service, result);
     result.members.erase("extends");

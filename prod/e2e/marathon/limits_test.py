@@ -219,7 +219,6 @@ class LimitsTest(MarathonTest):
 
         def make(size: int) -> Json:
             uses = ["$MANY"] * (size >> 16) + ["$ONE"] * (size & 0xffff)
-            # In a service, they would count twice towards the project's bytes.
             return {"x-data": uses, **self.project()}
 
         self.check(16 << 20, make, "insert 16 MiB", "--dry-run")
