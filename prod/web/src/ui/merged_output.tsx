@@ -205,9 +205,10 @@ export function MergedOutput({ sources, children }: Children & { sources: Source
   const files = useFiles(sources, query);
   for (const { log } of files) log.following = following;
   const pattern = patternOf(search);
-  const { lines, partial } = useMemo(() => {
+  // The streams change between renders, so what is unread must be of the lines' moment.
+  const { lines, partial, unread } = useMemo(() => {
     const chosen = files.filter((file) => stream === "both" || file.stream === stream);
-    return merge(chosen, query);
+    return { ...merge(chosen, query), unread: files.filter(({ log }) => !log.lines && !log.error) };
   }, [files, stream, query]);
   const view = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
@@ -218,7 +219,6 @@ export function MergedOutput({ sources, children }: Children & { sources: Source
     if (isAbove && !since) setFollowing(false);
   };
   const styleOf = labelStyles(files);
-  const unread = files.filter(({ log }) => !log.lines && !log.error);
   const loadMore = () => {
     setFollowing(!!since);
     setLimit(limit + PAGE_LINES);
