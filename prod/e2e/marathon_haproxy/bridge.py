@@ -96,3 +96,14 @@ class Bridge(processes.Process):  # type: ignore[misc]  # untyped base
     def await_log(self, text: str, count: int = 1) -> None:
         await_true("the log says " + text,
                    lambda: self.count_in_log(text) >= count)
+
+    def await_reload_after_adoption(self, number: int) -> None:
+        """Waits for a reload by the run that made adoption `number`.
+
+        A count of reloads cannot tell, since a reload is logged only after
+        its routes have begun to serve.
+        """
+        def reloaded() -> bool:
+            runs = self.log.read_text().split("adopting the running HAProxy")
+            return any("reloaded HAProxy" in run for run in runs[number:])
+        await_true("the restarted bridge reloads", reloaded)

@@ -182,15 +182,14 @@ class HaproxyTest(BridgeTest):
     def test_restarts_of_the_bridge_drop_no_request(self):
         self.put("web", self.ports[0])
         self.await_service(self.ports[0])
-        reloads = self.bridge.count_in_log("reloaded HAProxy")
         with Load(self.ports[:1], keep_alive=False) as load, \
                 Load(self.ports[:1], keep_alive=True) as kept:
             self.bridge.signal(signal.SIGHUP)
-            self.bridge.await_log("reloaded HAProxy", reloads + 1)
+            self.bridge.await_reload_after_adoption(1)
             self.bridge.signal(signal.SIGKILL)
             await_true("the bridge dies", lambda: not self.bridge.running())
             self.bridge.launch()
-            self.bridge.await_log("reloaded HAProxy", reloads + 2)
+            self.bridge.await_reload_after_adoption(2)
         self.assertEqual(load.failures() + kept.failures(), [])
         self.assertEqual(self.bridge.count_in_log("started HAProxy"), 1)
         # The request log has not overwritten the lines of the later runs.
