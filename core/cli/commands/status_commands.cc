@@ -333,8 +333,9 @@ void Maintain(Session& session) {
         FindMachine(HostAddress(session, host), schedule, agents)));
     if (!down || force || !IsInUse(machines.back(), agents)) continue;
     session.Fail(host +
-                 " still has tasks, which 'mesos tasks' shows; wait until "
-                 "they have moved, or kill them with --force");
+                 " still has tasks, or has yet to report them to a new leader; "
+                 "wait until 'mesos tasks' shows that they have moved, or kill "
+                 "them with --force");
   }
   if (down || up) {
     PostToMaster(session, down ? "/machine/down" : "/machine/up",

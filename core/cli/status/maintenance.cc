@@ -47,27 +47,32 @@ Value Nanoseconds(std::chrono::nanoseconds time) {
 
 absl::StatusOr<Value> FindMachine(const std::string& word,
                                   const Value& schedule, const Value& agents) {
+  const auto list = client::As<client::AgentList>(agents);
+  std::optional<std::string> hostname;
+  for (const client::RecoveredAgent& each : list.recovered) {
+    if (each.id == word || absl::EqualsIgnoreCase(each.hostname, word))
+      hostname = each.hostname;
+  }
   std::optional<client::Agent> agent;
-  for (const client::Agent& each :
-       client::As<client::AgentList>(agents).agents) {
+  for (const client::Agent& each : list.agents) {
     if (each.id == word || absl::EqualsIgnoreCase(each.hostname, word) ||
         (!agent && each.Ip() == word)) {
       agent = each;
+      hostname = each.hostname;
     }
   }
   for (const client::Window& window :
        client::As<client::Schedule>(schedule).windows) {
     for (const client::Machine& machine : window.machines) {
       if (agent ? machine.Hosts(agent->hostname, agent->pid)
-                : absl::EqualsIgnoreCase(machine.hostname, word) ||
+                : absl::EqualsIgnoreCase(machine.hostname,
+                                         hostname.value_or(word)) ||
                       machine.ip == word) {
         return machine.source;
       }
     }
   }
-  if (agent) {
-    return Value(Value::Object{{"hostname", Value(agent->hostname)}});
-  }
+  if (hostname) return Value(Value::Object{{"hostname", Value(*hostname)}});
   return absl::NotFoundError(
       absl::StrCat("no agent or scheduled machine is named '", Printable(word),
                    "'; 'mesos agents' lists them"));
@@ -75,11 +80,17 @@ absl::StatusOr<Value> FindMachine(const std::string& word,
 
 bool IsInUse(const Value& machine, const Value& agents) {
   const auto id = client::As<client::Machine>(machine);
-  return std::ranges::any_of(client::As<client::AgentList>(agents).agents,
-                             [&](const client::Agent& agent) {
-                               return id.Hosts(agent.hostname, agent.pid) &&
-                                      agent.used.cpus + agent.used.mem > 0;
-                             });
+  const auto list = client::As<client::AgentList>(agents);
+  const auto has_tasks_there = [&](const client::Agent& agent) {
+    return id.Hosts(agent.hostname, agent.pid) &&
+           agent.used.cpus + agent.used.mem > 0;
+  };
+  const auto may_be_there = [&](const client::RecoveredAgent& agent) {
+    return id.hostname.empty() ||
+           absl::EqualsIgnoreCase(id.hostname, agent.hostname);
+  };
+  return std::ranges::any_of(list.agents, has_tasks_there) ||
+         std::ranges::any_of(list.recovered, may_be_there);
 }
 
 Value Unscheduled(const Value& schedule, const Value::Array& machines) {

@@ -22,7 +22,8 @@ absl::StatusOr<json::Value> FindMachine(const std::string& word,
                                         const json::Value& schedule,
                                         const json::Value& agents);
 
-// True if frameworks use resources of an agent on `machine`.
+// True if frameworks use resources of an agent on `machine`, or a new leader
+// cannot tell yet.
 bool IsInUse(const json::Value& machine, const json::Value& agents);
 
 // Returns `schedule` without `machines`.

@@ -100,5 +100,20 @@ TEST(Maintenance, AnEditKeepsTheOtherMachines) {
             R"({"windows":[]})");
 }
 
+TEST(Maintenance, AnAgentCountsAsBusyUntilANewLeaderHasHeardIt) {
+  const json::Value agents = Json(R"({"slaves":[],"recovered_slaves":[
+      {"id":"S1","hostname":"a"},{"id":"S2","hostname":"b"}]})");
+  const json::Value schedule = Json(R"({"windows":[{"machine_ids":
+      [{"hostname":"a","ip":"10.0.0.1"},{"hostname":"gone"}],
+      "unavailability":{"start":{"nanoseconds":1}}}]})");
+  const auto find = [&](const char* word) {
+    return FindMachine(word, schedule, agents).value();
+  };
+  EXPECT_EQ(json::ToText(find("S1")), R"({"hostname":"a","ip":"10.0.0.1"})");
+  EXPECT_EQ(json::ToText(find("B")), R"({"hostname":"b"})");
+  EXPECT_TRUE(IsInUse(find("a"), agents));
+  EXPECT_FALSE(IsInUse(find("gone"), agents));
+}
+
 }  // namespace
 }  // namespace quorate::cli

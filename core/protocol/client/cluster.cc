@@ -66,7 +66,15 @@ void AgentMessages::Read(const Field& in) {
   }
 }
 
-void AgentList::Read(const Field& in) { in.Required("slaves", agents); }
+void RecoveredAgent::Read(const Field& in) {
+  in.Required("id", id);
+  in.Required("hostname", hostname);
+}
+
+void AgentList::Read(const Field& in) {
+  in.Required("slaves", agents);
+  in.Optional("recovered_slaves", recovered);
+}
 
 void Framework::Read(const Field& in) {
   in.Required("id", id);

@@ -70,11 +70,20 @@ struct AgentMessages {
   void Read(const Field& in);
 };
 
+// A new leader knows neither the address nor the tasks of such an agent.
+struct RecoveredAgent {
+  std::string id;
+  std::string hostname;
+
+  void Read(const Field& in);
+};
+
 // /slaves.
 struct AgentList {
   static constexpr char kSubject[] = "the master's list of agents";
 
   std::vector<Agent> agents;
+  std::vector<RecoveredAgent> recovered;  // They have yet to register again.
 
   void Read(const Field& in);
 };
