@@ -67,8 +67,10 @@ bool ReadOutputAsAdvised(Model& m, const std::string& line) {
 
 bool RestoreAsAdvised(Model& m, const std::string& line) {
   for (auto& [name, volume] : m.data.volumes) {
+    // Earlier advice may have given the named volume a new host.
     if (absl::StrContains(line, "--host_is_off") &&
-        (volume.writer->ended || !m.IsInTouch(*volume.writer->host)))
+        (volume.writer->ended || !m.IsInTouch(*volume.writer->host) ||
+         absl::StrContains(line, name + " ")))
       PermitRestoreOfLost(m, volume);
   }
   // The user's own transfer may be in the way, and the command then names it.

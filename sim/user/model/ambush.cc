@@ -32,9 +32,9 @@ std::set<std::string> StagingTasks(Model& m) {
 
 }  // namespace
 
-void Ambush::Prepare(bool is_masters_work) {
+void Ambush::Prepare(bool is_masters_work, int percent) {
   if (std::exchange(prepared_for_, m_.step_began()) == m_.step_began() ||
-      m_.is_careful() || !m_.Has("ambush", m_.Knob("steps-ambush")))
+      m_.is_careful() || !m_.Has("ambush", percent))
     return;
   const auto random = m_.random().Split("plan of the ambush");
   plan_ = {.moment = static_cast<Moment>(random->Below(3)), .since = m_.now()};

@@ -20,9 +20,10 @@ class Ambush {
  public:
   explicit Ambush(Model& model) : m_(model) {}
 
-  // Precedes each command. Some steps get an ambush, which replaces the last.
-  // It hits the master if the master carries the command out.
-  void Prepare(bool is_masters_work);
+  // Precedes each command. That share of the steps gets an ambush, which
+  // replaces the last. It hits the master if the master carries the command
+  // out.
+  void Prepare(bool is_masters_work, int percent);
   void OnProcessEnded();
   void CallOff() { plan_.reset(); }
   bool is_striking() const { return is_striking_; }

@@ -151,6 +151,7 @@ constexpr struct {
     {client::kNotRunningCode, LacksInstances},
     {client::kInstanceFailedCode, HasFailedInstance},
     {client::kCopyFailedCode, ShowsOrLacksHost<Condition::kNoRepository>},
+    {client::kCopyFailedCode, Shows<Condition::kDrain>},
     {client::kUnfinishedCode, IsHindered},
     // These are from Marathon's admission.
     {"volumes-apart", Shows<Condition::kApart>},

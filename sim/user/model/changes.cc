@@ -30,6 +30,7 @@ void CheckConsent(Model& m, const Project& project, State before,
 bool IsMigrationDue(Model& m, const Project& project, const State& state) {
   const auto has_succeeded = [&](const Instance& each) {
     return each.app == project.IdOf(kMigration) && each.wait_status == 0 &&
+           !project.overtaken_runs.contains(each.spec.id) &&
            each.revision == project.ReleaseOf(state.at(kMigration)).container;
   };
   return state.contains(kMigration) &&
@@ -72,6 +73,11 @@ void CheckSpread(Model& m, const std::string& app, io::Instant since) {
   if (all.size() < 2 || m.stack.faults.lasting() ||
       std::ranges::any_of(
           all, [&](const Instance* each) { return each->started < since; }))
+    return;
+  // An instance follows the volume that it has had before.
+  if (std::ranges::any_of(m.data.volumes, [&](const auto& each) {
+        return each.second.app == app && each.second.found.size() > 1;
+      }))
     return;
   m.checks.WhenCalm(
       "new instances are spread over hosts", since,

@@ -103,6 +103,8 @@ struct BackupAttempt {
 // The answer to the upload may be lost, and the removal may fail.
 BackupAttempt TryClusterBackup(Model& m, const std::string& line) {
   backup::MemoryRestic& restic = m.stack.mesos.backups.restic;
+  // The model attributes each snapshot to the command that runs.
+  m.WorkAlone();
   const int before = restic.uploads;
   const std::map<std::string, std::string> earlier = restic.files;
   const bool has_fault = m.Chance(40);

@@ -123,39 +123,6 @@ void FollowDrain(Model& m, const Host& host, io::Instant began, bool is_free,
   }
 }
 
-// The host stays drained until the next checkpoint, unless the user cancels.
-bool Drain(Model& m) {
-  if (m.IsObstructed({Condition::kDrain})) return false;
-  const AgentNode& host = m.AnyHost();
-  const bool is_at_once = m.Has("now", 25);
-  const bool is_quiet = !is_at_once && m.is_authorized() &&
-                        m.checks.is_calm() && !m.stack.faults.lasting();
-  if (is_quiet && m.HasVariant("shaken", 50)) ShakeProcess(m, host);
-  const Instance* const run =
-      is_quiet && m.HasVariant("run", 50) ? StartRun(m, host) : nullptr;
-  const bool is_free = PermitMoves(m, &host, !is_at_once);
-  if (m.is_authorized())
-    m.Obstruct(Condition::kDrain, [&m, &host] {
-      // A drain with --now must first have stopped all tasks.
-      m.checks.Await("a drained host can be reactivated", 2min, [&] {
-        const Exit exit = m.Run("drain --reactivate " + host.ip());
-        return exit.codes.contains(client::kDrainingCode) ? exit.message : "";
-      });
-    });
-  if (is_at_once) m.Run("drain --deactivate " + host.ip());
-  const bool is_impatient = m.Knob("interrupt-drain") != 0 && m.Chance(50);
-  const std::string flags =
-      is_at_once
-          ? " --now"
-          : absl::StrCat(is_impatient ? " --wait=100ms" : " --wait=60secs",
-                         m.Chance(40) ? " --move_volumes" : "");
-  const Exit exit = m.Run("drain " + host.ip() + flags);
-  if (run != nullptr) CheckEndOfRun(m, *run);
-  if (exit.status.ok()) CheckEmpty(m, host, "a drain exits with 0");
-  FollowDrain(m, host, exit.began, is_free, is_impatient, is_at_once);
-  return true;
-}
-
 bool Rebalance(Model& m) {
   const Project& project = m.AnyProject();
   RunRebalance(m, "rebalance /" + project.name);
@@ -327,6 +294,46 @@ bool RestartALeader(Model& m) {
 
 }  // namespace
 
+// The host stays drained until the next checkpoint, unless the user cancels.
+bool DrainAnyHost(Model& m) {
+  if (m.IsObstructed({Condition::kDrain})) return false;
+  const AgentNode& host = m.AnyHost();
+  const bool is_at_once = m.Has("now", 25);
+  const bool is_quiet = !is_at_once && m.is_authorized() &&
+                        m.checks.is_calm() && !m.stack.faults.lasting();
+  if (is_quiet && m.HasVariant("shaken", 50)) ShakeProcess(m, host);
+  const bool was_still = m.stack.instances.last_change() < m.now() - 12s;
+  const Instance* const run =
+      is_quiet && m.HasVariant("run", 50) ? StartRun(m, host) : nullptr;
+  const bool is_free = PermitMoves(m, &host, !is_at_once);
+  if (m.is_authorized())
+    m.Obstruct(Condition::kDrain, [&m, &host] {
+      // A drain with --now must first have stopped all tasks.
+      m.checks.Await("a drained host can be reactivated", 2min, [&] {
+        const Exit exit = m.Run("drain --reactivate " + host.ip());
+        return exit.codes.contains(client::kDrainingCode) ? exit.message : "";
+      });
+    });
+  if (is_at_once) m.Run("drain --deactivate " + host.ip());
+  const bool is_impatient = m.Knob("interrupt-drain") != 0 && m.Chance(50);
+  const std::string flags =
+      is_at_once
+          ? " --now"
+          : absl::StrCat(is_impatient ? " --wait=100ms" : " --wait=60secs",
+                         m.Chance(40) ? " --move_volumes" : "");
+  if (run != nullptr)
+    m.ambush.Prepare(/*is_masters_work=*/true, 2 * m.Knob("steps-ambush"));
+  const Exit exit = m.Run("drain " + host.ip() + flags);
+  if (was_still && !m.evidence.Since(exit.began, {Condition::kDefect}))
+    m.checks.WhenCalm(
+        "a drain takes no working service for a crashing one", exit.began,
+        !absl::StrContains(exit.output, "keeps crashing"), exit.output);
+  if (run != nullptr) CheckEndOfRun(m, *run);
+  if (exit.status.ok()) CheckEmpty(m, host, "a drain exits with 0");
+  FollowDrain(m, host, exit.began, is_free, is_impatient, is_at_once);
+  return true;
+}
+
 void RunRebalance(Model& m, const std::string& line) {
   PermitMoves(m, nullptr, /*is_gentle=*/true);
   if (m.Succeeds(line) || !m.is_authorized()) return;
@@ -335,7 +342,7 @@ void RunRebalance(Model& m, const std::string& line) {
 }
 
 std::vector<Step> HostSteps() {
-  return {{"step-drain", 2, Drain},
+  return {{"step-drain", 2, DrainAnyHost},
           {"step-shut-down", 2, ShutDown},
           {"step-replace-host", 1,
            [](Model& m) { return ReplaceHost(m, /*is_dead=*/false); }},

@@ -187,6 +187,17 @@ bool RepeatFault(Model& m) {
   return true;
 }
 
+// An ambush needs a calm cluster, which few steps meet by chance. These two
+// commands stop services that their servers must bring back.
+bool FailOverDuringWork(Model& m) {
+  if (m.stack.faults.lasting() || m.Knob("steps-ambush") == 0) return false;
+  const OnWorkingHosts working(m);
+  if (m.Chance(50) && DrainAnyHost(m)) return true;
+  m.ambush.Prepare(/*is_masters_work=*/false, /*percent=*/100);
+  MoveAnyVolume(m);
+  return true;
+}
+
 }  // namespace
 
 // A restart needs a service's image, files and secrets again.
@@ -203,6 +214,7 @@ void UseWhatWasKept(Model& m) {
 std::vector<Step> LawSteps() {
   return {{"step-there-and-back", 5, GoThereAndBack},
           {"step-back-up-and-restore", 3, BackUpAndRestore},
+          {"step-fail-over-in-work", 3, FailOverDuringWork},
           {"step-repeat-fault", 1, RepeatFault}};
 }
 

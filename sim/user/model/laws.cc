@@ -205,7 +205,7 @@ Exit RunUnderLaws(Model& m, const std::string& line, const std::string& input,
     dry = Execute(m, call, " --dry-run");
     before->Require("a dry run changes nothing", *dry);
   }
-  m.ambush.Prepare(call.command.Is("drain"));
+  m.ambush.Prepare(call.command.Is("drain"), m.Knob("steps-ambush"));
   const bool was_alone = !m.overlaps();
   const Exit exit = Execute(m, call);
   if (was_alone && m.overlaps()) return exit;  // A second user has worked.

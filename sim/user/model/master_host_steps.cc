@@ -521,6 +521,7 @@ void GoBackTo(Model& m, const Moment& moment) {
   m.commits.AllowReturn();
   m.shown_events.clear();
   m.snapshots.clear();
+  m.went_back_at = m.now();
   m.awaits_volume_lists = true;
   m.data.has_former_copy = true;
 }

@@ -48,7 +48,8 @@ struct Secret {
   int deleted = 0;  // The value that was deleted last.
   // Until when a new process may get each value.
   std::map<int, io::Instant> valid_until;
-  bool is_known = true;  // No command about it has failed.
+  bool is_known = true;  // No command about it has failed, or met another.
+  bool is_being_set = false;
 };
 
 struct Job {
@@ -204,6 +205,7 @@ class Model {
   std::vector<std::shared_ptr<SpareHost>> spares;
   // Those that are older than a restore or a change of the masters are dropped.
   std::vector<std::shared_ptr<const Snapshots>> snapshots;
+  io::Instant went_back_at;  // When the servers last got an earlier state.
   // Disks were reverted, so the model no longer knows what should run.
   bool is_outdated = false;
   std::unique_ptr<OtherBalancer> other_balancer;

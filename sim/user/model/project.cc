@@ -55,7 +55,6 @@ bool Project::DropsMount(const State& before, const State& after) const {
     const Release& old = ReleaseOf(each.second);
     const Release& next = ReleaseOf(after.at(each.first));
     return (old.storage != Storage::kNone && next.storage != old.storage) ||
-           (old.reads_db && !next.reads_db) ||
            (HasWritten(old) && next.upload != old.upload);
   });
 }

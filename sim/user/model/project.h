@@ -137,6 +137,9 @@ struct Project {
   // The commands and commits since the project was last seen at rest.
   int open_commands = 0;
   std::vector<Commit> commits;
+  // The containers of the migrations that a commit has met at work. Marathon
+  // may not count their success.
+  std::set<std::string> overtaken_runs;
   // The services that stop together with db and need it until they have ended.
   std::set<std::string> ending_before_db;
   // The services that commands have changed, and that were not yet seen to run.

@@ -143,7 +143,7 @@ class Reading {
     m_.Note("mesos " + line);
     const auto is_running = std::make_shared<bool>();
     if (victim_ == nullptr) {
-      m_.ambush.Prepare(/*is_masters_work=*/false);
+      m_.ambush.Prepare(/*is_masters_work=*/false, m_.Knob("steps-ambush"));
     } else {
       CutPowerWhile(is_running);
     }

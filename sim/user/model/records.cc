@@ -137,6 +137,16 @@ std::vector<std::string> VolumesInTransfer(Stack& stack) {
   return volumes;
 }
 
+bool HasBackupSchedule(Stack& stack, const std::string& id) {
+  if (StateOfMarathon(stack) == nullptr) return false;
+  const marathon::BackupPlans& plans =
+      marathon::VolumePartsOf(*stack.product.marathon.Leader()->leader())
+          .transfers.plans();
+  const marathon::records::BackupPlan& own = plans.Of(id);
+  return plans.OfScope(id).settings().every_seconds() > 0 ||
+         (own.settings().every_seconds() > 0 && !own.has_scope());
+}
+
 Records AllRecords(Stack& stack) {
   Records records;
   for (const auto& [prefix, group] :

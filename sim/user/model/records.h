@@ -30,6 +30,8 @@ const registry::RegistryState* RegistryOf(Stack& stack);
 std::multimap<std::string, std::string> HostsOfVolumes(Stack& stack);
 // The volumes of the transfers that are queued or run.
 std::vector<std::string> VolumesInTransfer(Stack& stack);
+// Whether the volume or the project has a schedule of its own for backups.
+bool HasBackupSchedule(Stack& stack, const std::string& id);
 
 // All records of the masters, Marathon and Chronos.
 using Records = std::map<std::string, std::string>;

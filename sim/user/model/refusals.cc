@@ -88,7 +88,12 @@ bool HasObject(Model& m, const CommandLine& command) {
   if (state == nullptr || command.scope.empty() || command.scope == "/news/")
     return false;
   if (command.Is("volume cancel"))
-    return m.evidence.Now({Condition::kTransfer}, command.subject);
+    return std::ranges::any_of(
+        VolumesInTransfer(m.stack), [&](const std::string& name) {
+          return (name + "/").starts_with(command.subject + "/");
+        });
+  if (command.Is("volume unschedule"))
+    return HasBackupSchedule(m.stack, command.subject);
   if (!command.verb.starts_with("volume") &&
       !absl::StrContains(command.subject, '-'))
     return HasService(m, *state, command);

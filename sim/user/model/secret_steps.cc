@@ -15,11 +15,14 @@ namespace {
 Exit SetValue(Model& m, Secret& secret, int value, const std::string& line) {
   if (m.is_authorized() && value != 0)
     secret.valid_until[value] = io::Instant::max();
+  // The command of a first user may arrive before or after this one.
+  const bool meets_other = std::exchange(secret.is_being_set, true);
   const Exit exit = m.Run(line, absl::StrCat(value));
+  secret.is_being_set = meets_other;
   if (!m.is_authorized()) return exit;
   if (m.was_refused) return exit;
   // A request that has failed may still overtake a later one.
-  secret.is_known = secret.is_known && exit.status.ok();
+  secret.is_known = secret.is_known && exit.status.ok() && !meets_other;
 
   if (!secret.is_known) return exit;
   secret.current = value;

@@ -86,6 +86,8 @@ void ReadContainers(Model& m, const Instance& process);
 void RedeemData(Model& m);
 void RedeemVersion(Model& m);
 void UndoUpgrade(Model& m, Project& project, const std::string& id);
+bool DrainAnyHost(Model& m);
+bool MoveAnyVolume(Model& m);
 void RunRebalance(Model& m, const std::string& line);
 // The volume may return to its latest backup, on another host.
 void PermitRestoreOfLost(Model& m, Volume& volume);

@@ -403,31 +403,6 @@ bool RestoreAfterLoss(Model& m) {
   return true;
 }
 
-bool Move(Model& m) {
-  Volume* const volume = m.AnyVolume();
-  if (volume == nullptr) return false;
-  MayAwaitRun(m, m.ProjectOf(volume->app));
-  const bool was_sound = IsSound(m, *volume);
-  const Instance& before = *volume->writer;
-  const bool ran = HasWriter(m, *volume);
-  const io::Instant began = m.now();
-  if (m.is_authorized()) m.Disturb(volume->app);
-  std::string line = "volume move " + volume->name + AnyForce(m);
-  const Host& target = m.AnyHost();
-  const bool has_target = was_sound && ran && volume->replica == 0 &&
-                          &target != before.host && m.Has("target", 40);
-  if (has_target) line += " --to=" + target.ip();
-  if (!m.Completes(line) || !ran) return true;
-  m.checks.Always("after a move, the former writer has ended",
-                  before.ended.has_value(), before.ToString());
-  m.checks.WhenCalm(
-      "a move takes a volume to its target", began,
-      !was_sound || (volume->writer->host != before.host &&
-                     (!has_target || volume->writer->host == &target)),
-      volume->name);
-  return true;
-}
-
 // A volume opens only with its data, which arrive unless the user cancels.
 bool Import(Model& m) {
   const std::string name =
@@ -443,9 +418,7 @@ bool Import(Model& m) {
                                                                      : name;
     });
     // A restored Marathon has the volume, but not the end of its import.
-    if (transfer.is_null() ||
-        absl::StrContains(transfer["error"].AsString(), "was restored"))
-      return;
+    if (transfer.is_null() || m.went_back_at >= began) return;
     const bool is_open = std::ranges::any_of(
         m.Copies(name),
         [](const auto& each) { return each["state"].AsString() == "idle"; });
@@ -540,6 +513,31 @@ bool ReplaceAnyReplica(Model& m) {
 
 }  // namespace
 
+bool MoveAnyVolume(Model& m) {
+  Volume* const volume = m.AnyVolume();
+  if (volume == nullptr) return false;
+  MayAwaitRun(m, m.ProjectOf(volume->app));
+  const bool was_sound = IsSound(m, *volume);
+  const Instance& before = *volume->writer;
+  const bool ran = HasWriter(m, *volume);
+  const io::Instant began = m.now();
+  if (m.is_authorized()) m.Disturb(volume->app);
+  std::string line = "volume move " + volume->name + AnyForce(m);
+  const Host& target = m.AnyHost();
+  const bool has_target = was_sound && ran && volume->replica == 0 &&
+                          &target != before.host && m.Has("target", 40);
+  if (has_target) line += " --to=" + target.ip();
+  if (!m.Completes(line) || !ran) return true;
+  m.checks.Always("after a move, the former writer has ended",
+                  before.ended.has_value(), before.ToString());
+  m.checks.WhenCalm(
+      "a move takes a volume to its target", began,
+      !was_sound || (volume->writer->host != before.host &&
+                     (!has_target || volume->writer->host == &target)),
+      volume->name);
+  return true;
+}
+
 void ReplaceReplica(Model& m, Volume& volume, bool forces) {
   const Volume before = volume;
   const io::Instant began = m.now();
@@ -588,6 +586,14 @@ void PermitRestoreOfLost(Model& m, Volume& volume) {
       rows.merge(Rows(LatestOf(each).rows));
   }
   if (rows.empty()) return;
+  // A copy that was scaled away must not bring later data back.
+  for (auto& [name, each] : m.data.volumes) {
+    if (each.app != volume.app || each.replica == 0 || !each.writer->ended ||
+        !MayHaveCopies(m, m.ProjectOf(name)))
+      continue;
+    each.may_be_missing = true;
+    each.requested.insert(0);
+  }
   volume.may_be_missing = volume.is_in_service_restore = true;
   volume.requested.insert(0);
   volume.requested.merge(rows);
@@ -616,7 +622,7 @@ std::vector<Step> VolumeSteps() {
           {"step-restore-as", 2, RestoreUnderANewName},
           {"step-restore-copy", 3, ReturnToCopy},
           {"step-restore-lost", 1, RestoreAfterLoss},
-          {"step-move", 3, Move},
+          {"step-move", 3, MoveAnyVolume},
           {"step-cancel-transfer", 6, CancelTransfer},
           {"step-restart-replica", 3, RestartReplica},
           {"step-replace", 2, ReplaceAnyReplica},
