@@ -12,6 +12,22 @@
 namespace quorate::sim::stack::model {
 namespace {
 
+// Leaves out the services whose changed file was given up earlier.
+State ServicesWithTheirData(Model& m, const Project& project) {
+  const auto has_change = [&](const Instance* each) {
+    return each->ReadOnHost(m.stack.SourceOfMount(*each, "/app.conf"))
+        .ends_with(" ");
+  };
+  State services = project.state;
+  std::erase_if(services, [&](const auto& each) {
+    const Release& release = project.ReleaseOf(each.second);
+    const Instances::List live = m.programs.Live(project.IdOf(each.first));
+    return release.storage == Storage::kNone && project.HasWritten(release) &&
+           !live.empty() && std::ranges::none_of(live, has_change);
+  });
+  return services;
+}
+
 void CheckConsent(Model& m, const Project& project, State before,
                   const Exit& exit) {
   if (!project.DropsMount(before, project.state)) return;
@@ -274,6 +290,7 @@ bool Apply(Model& m, Project& project, Request request) {
     };
   }
   const Project before = project;
+  const State with_data = ServicesWithTheirData(m, project);
   const Exit exit = Send(m, project, request);
   if (exit.held()) CheckCanaries(m, project, exit);
   if (request.commits > 0) CheckWholeRollback(m, project, before, exit);
@@ -293,7 +310,7 @@ bool Apply(Model& m, Project& project, Request request) {
   if (m.overlaps() || !Observe(m, project) || !exit.status.ok() ||
       exit.held() || !is_alone)
     return false;
-  CheckConsent(m, project, before.state, exit);
+  CheckConsent(m, project, with_data, exit);
   CheckServices(m, project, before, request, exit);
   return true;
 }
