@@ -148,6 +148,7 @@ void Supervisor::QueueLaunches(Workload& workload) {
     dependants_[id].insert(workload.id);
     queue_.Hold(workload);
   } else if (FormerWriter(context_.state, workload) == nullptr &&
+             !AwaitsUnknownWriter(workload) &&
              AwaitedNetworkOwner(context_.state, workload).empty() &&
              AwaitedDataService(context_.state, workload, context_.clock.Now())
                  .empty()) {

@@ -96,6 +96,11 @@ const Workload* FormerWriter(const State& state, const Workload& workload) {
   return nullptr;
 }
 
+bool AwaitsUnknownWriter(const Workload& workload) {
+  return !workload.unknown_tasks.empty() && workload.active &&
+         IsSoleWriter(*workload.active);
+}
+
 bool ServesUntilHostAnswers(const Workload& workload,
                             const Instance& instance) {
   if (workload.instances.all().size() != 1 || workload.Wanted() == 0 ||

@@ -41,6 +41,10 @@ bool HoldsSharedPath(const Workload& workload, const Instance& instance);
 // for it. Services that are defined to run side by side do not wait.
 const Workload* FormerWriter(const State& state, const Workload& workload);
 
+// True if the only writer of a shared path must wait for the end of a task that
+// Marathon has no record of.
+bool AwaitsUnknownWriter(const Workload& workload);
+
 // True for an app's only instance if it is outdated, may still serve on a host
 // that is out of reach, and has storage that its successor needs. Until that
 // host answers, giving it up would gain nothing and take its routes away.

@@ -161,6 +161,9 @@ struct Workload {
   // QUORATE_MAX_FAILURES was reached, so nothing is launched. A deployment of
   // this id or Engine::ResetDelay resumes launching.
   bool suspended = false;
+  // The tasks that are being killed because they belong to no instance, as
+  // after a restore. Not stored.
+  std::set<std::string> unknown_tasks;
 
   // ---- Owned by engine/placement ----
   // From this time on, a new instance may share an agent with an outdated one

@@ -273,11 +273,18 @@ void Tracker::OnStatus(const TaskStatus& status) {
 void Tracker::OnUnknownTask(const TaskStatus& status) {
   const std::string& task_id = status.task_id().value();
   const Condition condition = ConditionOf(status.state());
+  const std::optional<TaskIdParts> parts = ParseTaskId(task_id);
+  if (Workload* workload =
+          parts ? context_.state.FindWorkload(parts->spec_id) : nullptr) {
+    std::set<std::string>& unknown = workload->unknown_tasks;
+    if (IsKillable(condition) ? unknown.insert(task_id).second
+                              : unknown.erase(task_id) > 0)
+      context_.Touch(*workload);
+  }
   if (IsKillable(condition) && !Mutated(Bug::kMarathonOrphansKept)) {
     LOG(INFO) << "killing task " << task_id << ": it belongs to no instance";
     return killer_.Kill(task_id, status.agent_id().value());
   }
-  const std::optional<TaskIdParts> parts = ParseTaskId(task_id);
   if (!parts || !IsTerminal(condition) ||
       context_.state.reservations.contains(parts->instance_id)) {
     return;

@@ -340,6 +340,10 @@ std::string AwaitedTaskReason(const State& state, const Workload& workload,
   if (auto reason = SharedPathReason(workload); !reason.empty()) return reason;
   if (const Workload* former = FormerWriter(state, workload))
     return FormerWriterReason(workload, *former);
+  if (AwaitsUnknownWriter(workload))
+    return StrCat("waiting for the end of the task ",
+                  *workload.unknown_tasks.begin(),
+                  ", which may still write to its shared path");
   if (const std::string id = UnstartedDependency(state, workload); !id.empty())
     return StrCat("waiting for ", id, " to start");
   if (const auto id = AwaitedNetworkOwner(state, workload); !id.empty()) {
