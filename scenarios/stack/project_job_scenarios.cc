@@ -108,6 +108,21 @@ SCENARIO(ProjectJobs, FollowTheVerifiedVersionOfTheirProject) {
   s.Shows("jobs --json", R"("jobs":[])");
 }
 
+// The rollback removes the service that never started, and what is left must
+// not pass for a version that has worked.
+SCENARIO(ProjectJobs, DoNotOutliveAFailedFirstDeployment) {
+  using sim::stack::Kiosk;
+  NightlySite s(world);
+  const std::string services = absl::StrCat(
+      Kiosk::Service("migrate", "sleep 5; exit 1", "restart: 'no'"),
+      Kiosk::Service(
+          "web", Kiosk::kForever,
+          "depends_on: {migrate: {condition: service_completed_successfully}}"),
+      Kiosk::Service("nightly", "sleep 3", "x-schedule: '* * * * *'"));
+  s.Check(s.kiosk.Deploy(services), false);
+  s.Runs("");
+}
+
 SCENARIO(ProjectJobs, CatchUpWithWhatChronosHasMissed) {
   NightlySite s(world);
   s.Check(s.kiosk.Deploy(s.Release(1)));
