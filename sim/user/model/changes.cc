@@ -12,33 +12,34 @@
 namespace quorate::sim::stack::model {
 namespace {
 
-// Leaves out the services whose changed file was given up earlier.
-State ServicesWithTheirData(Model& m, const Project& project) {
+// The project as it is, without the changed files that were given up earlier.
+Project WithPresentData(Model& m, Project project) {
   const auto has_change = [&](const Instance* each) {
     return each->ReadOnHost(m.stack.SourceOfMount(*each, "/app.conf"))
         .ends_with(" ");
   };
-  State services = project.state;
-  std::erase_if(services, [&](const auto& each) {
-    const Release& release = project.ReleaseOf(each.second);
-    const Instances::List live = m.programs.Live(project.IdOf(each.first));
-    return release.storage == Storage::kNone && project.HasWritten(release) &&
-           !live.empty() && std::ranges::none_of(live, has_change);
-  });
-  return services;
+  for (const auto& [name, service] : project.state) {
+    const Release& release = project.ReleaseOf(service);
+    const Instances::List live = m.programs.Live(project.IdOf(name));
+    if (project.HasWritten(release) && !live.empty() &&
+        std::ranges::none_of(live, has_change))
+      project.written_uploads.erase(release.upload);
+  }
+  return project;
 }
 
-void CheckConsent(Model& m, const Project& project, State before,
+void CheckConsent(Model& m, const Project& before, const State& after,
                   const Exit& exit) {
-  if (!project.DropsMount(before, project.state)) return;
+  if (!before.DropsMount(before.state, after)) return;
   // These kinds of storage are left with a warning.
-  std::erase_if(before, [&](const auto& each) {
-    return project.ReleaseOf(each.second).storage >= Storage::kImageVolume;
+  State guarded = before.state;
+  std::erase_if(guarded, [&](const auto& each) {
+    return before.ReleaseOf(each.second).storage >= Storage::kImageVolume;
   });
   m.checks.Always("a service leaves its data only when it is told to",
                   absl::StrContains(exit.command, "--replace") ||
                       (absl::StrContains(exit.output, "data: ") &&
-                       !project.DropsMount(before, project.state)),
+                       !before.DropsMount(guarded, after)),
                   exit.output);
 }
 
@@ -289,8 +290,7 @@ bool Apply(Model& m, Project& project, Request request) {
       if (state.contains(kMigration)) state[kMigration].replicas = 1;
     };
   }
-  const Project before = project;
-  const State with_data = ServicesWithTheirData(m, project);
+  const Project before = WithPresentData(m, project);
   const Exit exit = Send(m, project, request);
   if (exit.held()) CheckCanaries(m, project, exit);
   if (request.commits > 0) CheckWholeRollback(m, project, before, exit);
@@ -310,7 +310,7 @@ bool Apply(Model& m, Project& project, Request request) {
   if (m.overlaps() || !Observe(m, project) || !exit.status.ok() ||
       exit.held() || !is_alone)
     return false;
-  CheckConsent(m, project, with_data, exit);
+  CheckConsent(m, before, project.state, exit);
   CheckServices(m, project, before, request, exit);
   return true;
 }

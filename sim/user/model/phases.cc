@@ -184,6 +184,8 @@ void RestartLeaders(Model& m) {
     const bool is_waiting = absl::StrContains(apps, "does not listen") ||
                             absl::StrContains(apps, "not yet listening") ||
                             absl::StrContains(apps, "not yet up for") ||
+                            absl::StrContains(apps, " is starting") ||
+                            absl::StrContains(apps, " are starting") ||
                             absl::StrContains(apps, " delayed for ");
     return is_waiting ? apps : "";
   });
