@@ -24,7 +24,10 @@ void FindLastBackup(const Call& call, const std::string& volume,
   const BackupPlans& plans = call.volumes.transfers.plans();
   std::vector<std::string> keys = {volume};
   if (lost) {
-    keys = plans.SourcesFor(*lost);
+    // Replicas with data of their own get no backup of another.
+    keys = plans.RestoresOneReplica(*lost, "latest")
+               ? plans.SourcesFor(*lost)
+               : std::vector<std::string>();
     found.set_several_backups(
         plans.TakesOneReplica(*lost) &&
         std::ranges::count_if(keys, std::not_fn(IsReplicasKey)) > 1 &&
