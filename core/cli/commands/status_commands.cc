@@ -332,10 +332,11 @@ void Maintain(Session& session) {
     machines.push_back(session.Check(
         FindMachine(HostAddress(session, host), schedule, agents)));
     if (!down || force || !IsInUse(machines.back(), agents)) continue;
-    session.Fail(host +
-                 " still has tasks, or has yet to report them to a new leader; "
-                 "wait until 'mesos tasks' shows that they have moved, or kill "
-                 "them with --force");
+    session.Fail(
+        host +
+        " still has tasks, or a new leader has not heard every agent that may "
+        "be there; repeat this once 'mesos agents' lists them and 'mesos "
+        "tasks' shows no task there, or kill its tasks with --force");
   }
   if (down || up) {
     PostToMaster(session, down ? "/machine/down" : "/machine/up",

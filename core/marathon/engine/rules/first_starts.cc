@@ -149,11 +149,10 @@ std::vector<std::string> ServicesToSpare(const State& state,
                      !TakesOverFromAnother(*entry.after, change)))
       ids.push_back(id);
   }
-  // What remains would count as a version that works, and its jobs would run.
+  // If a service is removed, the jobs go too. Otherwise the remainder would
+  // count as a version that works, and they would run.
   if (std::ranges::any_of(change.specs, [&](const auto& each) {
-        const RunSpecPtr& spec = each.second.after;
-        return spec && !IsScheduled(*spec) &&
-               std::ranges::count(ids, each.first) == 0;
+        return each.second.after && std::ranges::count(ids, each.first) == 0;
       })) {
     std::erase_if(ids, [&](const std::string& id) {
       return IsScheduled(*change.specs.at(id).after);

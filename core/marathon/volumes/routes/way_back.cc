@@ -24,7 +24,7 @@ void FindLastBackup(const Call& call, const std::string& volume,
   const BackupPlans& plans = call.volumes.transfers.plans();
   std::vector<std::string> keys = {volume};
   if (lost) {
-    // Replicas with data of their own get no backup of another.
+    // A replica with its own data is restored only from its own backup.
     keys = plans.RestoresOneReplica(*lost, "latest")
                ? plans.SourcesFor(*lost)
                : std::vector<std::string>();
@@ -155,11 +155,18 @@ void PutWayBack(const Call& call, const std::string& volume,
 }
 
 std::string WayBackOfReplicas(const Call& call, const RunSpec& service) {
-  const VolumeCopy& copy = *CopiesOfReplicas(call.state(), service).front();
+  // Perhaps only some of the replicas have backups.
+  answers::Volume best;
+  for (const VolumeCopy* copy : CopiesOfReplicas(call.state(), service)) {
+    answers::Volume found = FindWayBack(call, copy->name, copy->id,
+                                        call.catalog().FindSpec(service.id));
+    if (best.replica().empty() || !found.last_backup().empty())
+      best = std::move(found);
+    if (!best.last_backup().empty()) break;
+  }
   return "no replica is left, so start their hosts or, if those are off for "
          "good, " +
-         problems::WayBack(FindWayBack(call, copy.name, copy.id,
-                                       call.catalog().FindSpec(service.id)));
+         problems::WayBack(best);
 }
 
 }  // namespace quorate::marathon::handlers
