@@ -70,7 +70,8 @@ bool RestoreAsAdvised(Model& m, const std::string& line) {
     // Earlier advice may have given the named volume a new host.
     if (absl::StrContains(line, "--host_is_off") &&
         (volume.writer->ended || !m.IsInTouch(*volume.writer->host) ||
-         absl::StrContains(line, name + " ")))
+         (absl::StrContains(line, name + " ") &&
+          volume.writer->started >= m.step_began())))
       PermitRestoreOfLost(m, volume);
   }
   // The user's own transfer may be in the way, and the command then names it.

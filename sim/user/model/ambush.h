@@ -20,7 +20,7 @@ class Ambush {
  public:
   explicit Ambush(Model& model) : m_(model) {}
 
-  // Precedes each command. That share of the steps gets an ambush, which
+  // Precedes each command. `percent` of the steps get an ambush, which
   // replaces the last. It hits the master if the master carries the command
   // out.
   void Prepare(bool is_masters_work, int percent);

@@ -156,8 +156,11 @@ void OnCommitted(Model& m, Project& project, Commit commit,
   m.stack.transcript.Add("Marathon commits ", ToString(after), " for ",
                          project.name);
   project.ending_before_db = EndingBeforeDb(project, after);
-  for (const Instance* run : m.programs.Live(project.IdOf(kMigration)))
-    project.overtaken_runs.insert(run->spec.id);
+  if (commit.kind != Commit::Kind::kEdit ||
+      Differences(project.state, after).contains(kMigration)) {
+    for (const Instance* run : m.programs.Live(project.IdOf(kMigration)))
+      project.overtaken_runs.insert(run->spec.id);
+  }
   commit.requested = m.now();
   if (commit.kind == Commit::Kind::kUndo) {
     OnUndone(m, project, after);

@@ -187,8 +187,9 @@ bool RepeatFault(Model& m) {
   return true;
 }
 
-// An ambush needs a calm cluster, which few steps meet by chance. These two
-// commands stop services that their servers must bring back.
+// An ambush needs a calm cluster, which few steps meet by chance. The master
+// must resume a drain, and Marathon must start the services that a move has
+// stopped.
 bool FailOverDuringWork(Model& m) {
   if (m.stack.faults.lasting() || m.Knob("steps-ambush") == 0) return false;
   const OnWorkingHosts working(m);

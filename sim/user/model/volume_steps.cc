@@ -586,10 +586,17 @@ void PermitRestoreOfLost(Model& m, Volume& volume) {
       rows.merge(Rows(LatestOf(each).rows));
   }
   if (rows.empty()) return;
-  // A copy that was scaled away must not bring later data back.
+  // If the replicas are copies, the restore may empty one that was scaled away.
+  const Project& project = m.ProjectOf(volume.app);
+  const bool are_copies =
+      m.data.service_backups.contains(volume.app) ||
+      project.HasLately([&](const std::string& name, const Service& each) {
+        return name == NameOf(volume.app) &&
+               project.ReleaseOf(each).has_primary;
+      });
   for (auto& [name, each] : m.data.volumes) {
     if (each.app != volume.app || each.replica == 0 || !each.writer->ended ||
-        !MayHaveCopies(m, m.ProjectOf(name)))
+        !are_copies)
       continue;
     each.may_be_missing = true;
     each.requested.insert(0);
