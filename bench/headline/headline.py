@@ -1,5 +1,6 @@
 """Measures the headline figures beside the peers and the previous release, and
-writes them into performance.md. Needs root, and about 40 minutes."""
+writes them into performance.md. The previous release's figures are only
+printed. Needs root, and about 40 minutes."""
 
 import argparse
 import json
@@ -31,33 +32,24 @@ def measure(name: str, flags: argparse.Namespace) -> None:
         part = getattr(runner, name)
         for work, system, new in part(flags.rounds) if flags.rounds else part():
             rows.setdefault(work, {}).setdefault(system, []).extend(new)
-    rounds = min(len(row[report.OURS]) for row in rows.values())
-    about = (f"Commit {commit.strip()} was measured on {time.strftime('%F')}, "
-             f"in {rounds} rounds on {os.cpu_count()} cores.")
-    if runner.restless_steps:
-        about += f" The machine was busy before {runner.restless_steps} steps."
-    (flags.samples / f"{name}.json").write_text(
-        json.dumps({"about": about, "rows": rows}, indent=1))
+    (flags.samples / f"{name}.json").write_text(json.dumps({
+        "commit": commit.strip(), "date": time.strftime("%F"),
+        "cores": os.cpu_count(), "restless_steps": runner.restless_steps,
+        "rows": rows}, indent=1))
 
 
 def publish(samples: pathlib.Path, docs: pathlib.Path) -> None:
-    rows: Rows = {}
-    tables = []
-    for name, title in reversed(PARTS.items()):
-        if (file := samples / f"{name}.json").exists():
-            saved = json.loads(file.read_text())
-            rows |= saved["rows"]
-            tables += [f"### {title}", saved["about"],
-                       report.table(saved["rows"], PREVIOUS)]
-    if not rows:
+    saved = [report.Part(title, **json.loads(file.read_text()))
+             for name, title in reversed(PARTS.items())
+             if (file := samples / f"{name}.json").exists()]
+    if not saved:
         sys.exit(f"{samples} has no samples; measure a part first")
-    losses = "\n".join(report.losses(rows)) or (
-        f"No rival is ahead throughout {report.MIN_ROUNDS} or more rounds.")
-    text = "\n\n".join([*tables, "### Where Quorate is behind", losses])
-    print(text)
+    print(report.for_terminal(saved, PREVIOUS))
     page = docs / "performance.md"
     page.write_text(report.splice(
-        page.read_text(), "![The advantages](performance.svg)\n\n" + text))
+        page.read_text(), "![The advantages](performance.svg)\n\n"
+        + report.for_page(saved, PREVIOUS)))
+    rows = {work: row for part in saved for work, row in part.rows.items()}
     (docs / "performance.svg").write_text(report.chart(rows, PREVIOUS))
 
 
