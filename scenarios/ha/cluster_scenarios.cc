@@ -1,4 +1,4 @@
-// The guarantees of the Mesos operational and high-availability guides.
+// What operators of Mesos expect of a cluster whose masters fail.
 
 #include <algorithm>
 #include <string>
@@ -17,9 +17,9 @@ using sim::MasterNode;
 
 }  // namespace
 
-// High-availability guide: when the leading master fails, another is elected
-// and takes over; agents and frameworks register with it again, under their
-// ids, and tasks keep running meanwhile.
+// When the leading master fails, another is elected and takes over; agents and
+// frameworks register with it again, under their ids, and tasks keep running
+// meanwhile.
 SCENARIO(Failover, ATaskSurvivesTheDeathOfTheLeadingMaster) {
   Cluster c(
       world,

@@ -30,10 +30,9 @@ bool Unreachable(Cluster& c, const std::string& task) {
 
 }  // namespace
 
-// Operational guide, quorum table: 1, 3, 5 and 7 masters tolerate 0, 1, 2 and 3
-// failures, each of them the leader's. After one more failure nothing is
-// launched but tasks keep running. The cluster recovers when that master
-// returns.
+// Quorum sizes: 1, 3, 5 and 7 masters tolerate 0, 1, 2 and 3 failures, each of
+// them the leader's. After one more failure nothing is launched but tasks keep
+// running. The cluster recovers when that master returns.
 SCENARIO(Tolerance, AsManyMastersFailAsTheGuideAllows) {
   auto random = world.NewRandom(kScenarioStream);
   const auto tolerated = static_cast<int>(random->Below(4));
@@ -65,9 +64,9 @@ SCENARIO(Tolerance, AsManyMastersFailAsTheGuideAllows) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// High-availability guide: an agent that answers no ping of the leader for 75
-// seconds is unreachable, and no sooner. Its task keeps running and is reported
-// as running when the agent returns.
+// An agent that answers no ping of the leader for 75 seconds is unreachable,
+// and no sooner. Its task keeps running and is reported as running when the
+// agent returns.
 SCENARIO(Partition, AnAgentIsUnreachableAfter75Seconds) {
   Cluster c(
       world,
@@ -89,7 +88,7 @@ SCENARIO(Partition, AnAgentIsUnreachableAfter75Seconds) {
   c.AwaitTask("long", "TASK_FINISHED", 500s);
 }
 
-// High-availability guide: a shorter partition has no effect.
+// A shorter partition has no effect.
 SCENARIO(Partition, AnAgentIsBackBefore75Seconds) {
   Cluster c(
       world,
@@ -110,8 +109,8 @@ SCENARIO(Partition, AnAgentIsBackBefore75Seconds) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// High-availability guide: a framework that was partitioned from the leader
-// resumes, and receives the terminal update of a task that ended meanwhile.
+// A framework that was partitioned from the leader resumes, and receives the
+// terminal update of a task that ended meanwhile.
 SCENARIO(Partition, AFrameworkIsCutOffFromTheLeader) {
   Cluster c(
       world,
@@ -137,9 +136,8 @@ SCENARIO(Partition, AFrameworkIsCutOffFromTheLeader) {
   c.AwaitTask("next", "TASK_FINISHED", 60s);
 }
 
-// High-availability guide: after a failover, agents have ten minutes
-// (--agent_reregister_timeout) to reregister. Only then are their tasks
-// reported as unreachable.
+// After a failover, agents have ten minutes (--agent_reregister_timeout) to
+// reregister. Only then are their tasks reported as unreachable.
 SCENARIO(Failover, AnAgentThatDoesNotComeBackIsUnreachable) {
   Cluster c(
       world,
@@ -161,8 +159,8 @@ SCENARIO(Failover, AnAgentThatDoesNotComeBackIsUnreachable) {
   EXPECT_SOON(c.framework().Ended("lost"), 120s);
 }
 
-// Operational guide, rolling restart: the masters one by one, then the agents,
-// then the framework. No task is disturbed.
+// Rolling restart: the masters one by one, then the agents, then the framework.
+// No task is disturbed.
 SCENARIO(Operations, ARollingRestartDisturbsNoTask) {
   Cluster c(
       world,
@@ -279,8 +277,8 @@ SCENARIO(Operations, WrongClocksDisturbNothing) {
   EXPECT_NOW(Undisturbed(c.framework().States("long")));
 }
 
-// High-availability guide: a standby master answers requests about itself and
-// redirects all others to the leader. It reports when there is no leader.
+// A standby master answers requests about itself and redirects all others to
+// the leader. It reports when there is no leader.
 SCENARIO(Operations, StandbysSendClientsToTheLeader) {
   Cluster c(
       world,
@@ -306,8 +304,8 @@ SCENARIO(Operations, StandbysSendClientsToTheLeader) {
   }
 }
 
-// Operational guide, supervision: a running master is healthy, whether or not
-// it leads. A stopped or hung master is unhealthy until it is restarted.
+// Supervision: a running master is healthy, whether or not it leads. A stopped
+// or hung master is unhealthy until it is restarted.
 SCENARIO(Operations, AMonitorSeesWhetherAMasterIsHealthy) {
   Cluster c(
       world,
@@ -334,8 +332,8 @@ SCENARIO(Operations, AMonitorSeesWhetherAMasterIsHealthy) {
   c.AwaitRegistered(120s);
 }
 
-// Operational guide: a master that loses its leadership exits with a distinct
-// code, so its supervisor knows that a restart is enough.
+// A master that loses its leadership exits with a distinct code, so its
+// supervisor knows that a restart is enough.
 SCENARIO(Operations, TheExitCodeReportsLostLeadership) {
   Cluster c(
       world,

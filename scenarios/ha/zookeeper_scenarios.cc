@@ -18,8 +18,8 @@ constexpr io::Duration kFailOver = 8s;
 
 }  // namespace
 
-// High-availability guide: a leader that is partitioned only from ZooKeeper
-// exits when its session expires, and another master leads.
+// A leader that is partitioned only from ZooKeeper exits when its session
+// expires, and another master leads.
 SCENARIO(ZooKeeper, ALeaderThatCannotReachItStepsDown) {
   Cluster c(
       world,

@@ -49,8 +49,8 @@ bool DamageRecords(sim::LogCluster& log, int i) {
 
 }  // namespace
 
-// S5. Operational guide, replacing a master. If the old machine is switched on
-// after its replacement has joined, it has no vote and disturbs no member.
+// S5. Replacing a master. If the old machine is switched on after its
+// replacement has joined, it has no vote and disturbs no member.
 SCENARIO(Members, AReplacedMasterThatReturnsHasNoVote) {
   auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
@@ -97,9 +97,9 @@ SCENARIO(Members, AWipedDiskAndThenAnotherDeath) {
   EXPECT_SOON(log.Converged(), 20s);
 }
 
-// S10. Operational guide, from three masters to five: each is restarted with
-// the larger --quorum, and two are added, in whatever order the operator does
-// it. The members follow, and appends go on throughout.
+// S10. From three masters to five: each is restarted with the larger --quorum,
+// and two are added, in whatever order the operator does it. The members
+// follow, and appends go on throughout.
 SCENARIO(Members, ThreeBecomeFiveInAnyOrderOfSteps) {
   auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
@@ -271,8 +271,8 @@ SCENARIO(Log, ALeaderHandsOver) {
   EXPECT_SOON(log.Converged(), 30s);
 }
 
-// Operational guide, rolling restart. The masters restart one at a time, and
-// the log is never without a leader for long.
+// Rolling restart. The masters restart one at a time, and the log is never
+// without a leader for long.
 SCENARIO(Log, ARollingRestartStopsNothing) {
   auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
@@ -285,8 +285,8 @@ SCENARIO(Log, ARollingRestartStopsNothing) {
   EXPECT_SOON(log.Converged(), 10s);
 }
 
-// Operational guide, first start. The log initializes itself once all masters
-// that --quorum implies are up, and decides nothing before.
+// First start. The log initializes itself once all masters that --quorum
+// implies are up, and decides nothing before.
 SCENARIO(Members, AFirstStartWaitsForAll) {
   auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));

@@ -18,8 +18,8 @@ using State = log::LogStatus::State;
 
 }  // namespace
 
-// Operational guide, from three masters to five: start two more and add them to
-// the log. No master restarts, and appends continue.
+// From three masters to five: start two more and add them to the log. No master
+// restarts, and appends continue.
 SCENARIO(Members, ThreeBecomeFiveUnderLoad) {
   sim::LogCluster log(world, Electing(3));
   EXPECT_SOON(Leader(log) >= 0, 30s);
@@ -36,8 +36,8 @@ SCENARIO(Members, ThreeBecomeFiveUnderLoad) {
   EXPECT_NOW(Acknowledges(world, log, 30s));
 }
 
-// From five members to three, with the removed ones stopped first as the guide
-// says. Entries that only they and one remaining member chose are not lost.
+// From five members to three, with the removed ones stopped first. Entries that
+// only they and one remaining member chose are not lost.
 SCENARIO(Members, FiveBecomeThreeAlsoWhenTheOthersWereStoppedFirst) {
   auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(5));

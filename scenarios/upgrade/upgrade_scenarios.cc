@@ -76,8 +76,8 @@ void Disturb(sim::LogCluster& log, io::Random& random) {
 
 }  // namespace
 
-// The masters are upgraded one at a time, as the guide says. Mixed releases use
-// the older protocol, and a downgrade is possible.
+// The masters are upgraded one at a time. Mixed releases use the older
+// protocol, and a downgrade is possible.
 SCENARIO(Upgrade, ReplicasRollToTheNextReleaseAndBack) {
   auto random = world.NewRandom(kScenarioStream);
   sim::LogCluster log(world, Electing(3));
@@ -178,8 +178,8 @@ SCENARIO(Upgrade, WithNothingInCommonTheLogStops) {
   EXPECT_SOON(log.Converged(), 60s);
 }
 
-// A whole cluster is upgraded, masters before agents as the guide says, while a
-// task keeps running.
+// A whole cluster is upgraded, masters before agents, while a task keeps
+// running.
 SCENARIO(Upgrade, AClusterRollsUnderARunningTask) {
   auto random = world.NewRandom(kScenarioStream);
   sim::Cluster c(world, {.masters = 3, .quorum = 2, .agents = 2});

@@ -302,12 +302,11 @@ void Cluster::OnEnded(Node& node, const Process::Ended& ended) {
                            ended.message));
 }
 
-// A program may exit by itself only where the guides say so. A master exits
-// when it loses leadership, which needs a fault (SteadyLeader checks which and
-// when). It also exits after --registry_fetch_timeout or
-// --registry_store_timeout if the other masters were unreachable, down or
-// waiting for a disk. A master that was paused for long resumes after these
-// timeouts have expired.
+// A program may exit by itself only for these reasons. A master exits when it
+// loses leadership, which needs a fault (SteadyLeader checks which and when).
+// It also exits after --registry_fetch_timeout or --registry_store_timeout if
+// the other masters were unreachable, down or waiting for a disk. A master that
+// was paused for long resumes after these timeouts have expired.
 bool Cluster::TermExplains(const Node& node,
                            const Process::Ended& ended) const {
   if (ended.code == io::kExitLostLeadership) {
