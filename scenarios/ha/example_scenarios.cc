@@ -4,8 +4,8 @@
 namespace quorate::scenarios {
 namespace {
 
-// Five masters become three as in Mesos' guide: two are stopped, and the others
-// restart with a smaller --quorum. A partition meanwhile only delays that.
+// Five masters become three: two are stopped, and the others restart with a
+// smaller --quorum. A partition meanwhile only delays that.
 SCENARIO(Example, FiveBecomeThreeDuringAPartition) {
   sim::Cluster c(world, {.masters = 5, .quorum = 3});
   c.Supervise();  // Restarts each program that ends.

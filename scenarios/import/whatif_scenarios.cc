@@ -1,4 +1,7 @@
 // `mesos simulate` against the cluster that it has been asked about.
+//
+// WhatIf.PredictsRandomEventsOnRandomClusters predicts random events on a
+// random cluster, carries them out, and compares the results.
 
 #include <algorithm>
 #include <functional>

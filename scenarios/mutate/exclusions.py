@@ -1,4 +1,4 @@
-"""Code that gets no mutants, because no promise to a user depends on it.
+"""Code that gets no mutants, because no guarantee to a user depends on it.
 
 That is logging, metrics, assertions, the text of messages and the hooks of the
 simulator, as well as code that runs at compile time and so can have no switch.

@@ -1,6 +1,9 @@
 """Lists the conditions that decided nothing in the drawn runs of the model.
 
-A condition has decided something if it was true once and false once.
+A condition has decided something if it was true once and false once. A
+condition is an operand of `if`, `while`, `?:`, `&&` or `||` in a .cc file, and
+moved code does not count as added. --reach and the mutants share one build if
+they have the same --since.
 """
 
 import itertools

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Each run in the file must still break the promise that its line names.
+# Each run in the file must still break the invariant that its line names.
 #
 # usage: open_seeds.sh SIMULATOR FILE
 set -euo pipefail

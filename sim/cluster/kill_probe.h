@@ -3,7 +3,7 @@
 // never repeated, when the leader has lost the connection to the agent of one
 // of them.
 //
-// The master must deliver that kill once the agent is back. The promise lapses
+// The master must deliver that kill once the agent is back. That duty lapses
 // if the leader changes, the agent is removed, or the new connection breaks
 // too.
 

@@ -1,5 +1,5 @@
 // Swarm.Launches: one agent under a scripted master runs tasks with random
-// features, while it crashes and its disk fails. README.md has the promises.
+// features, while it crashes and its disk fails. README.md has the invariants.
 
 #include <algorithm>
 #include <memory>

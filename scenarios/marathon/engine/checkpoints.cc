@@ -1,5 +1,5 @@
-// The promises that hold for every operation: the API, the event stream and the
-// history tell what runs on the hosts, and a restart changes none of it.
+// The invariants that hold for every operation: the API, the event stream and
+// the history tell what runs on the hosts, and a restart changes none of it.
 
 #include <algorithm>
 #include <ranges>
@@ -214,11 +214,11 @@ User::Shown User::ReadShown() {
 }
 
 void User::AwaitAgreement(const std::function<std::string()>& difference,
-                          io::Duration within, const std::string& promise) {
+                          io::Duration within, const std::string& invariant) {
   const io::Instant deadline = world.now() + within;
   for (std::string found = difference(); !found.empty() && !world.failure();
        found = difference()) {
-    if (world.now() >= deadline) Require(false, StrCat(promise, ": ", found));
+    if (world.now() >= deadline) Require(false, StrCat(invariant, ": ", found));
     world.RunFor(3s);
   }
 }

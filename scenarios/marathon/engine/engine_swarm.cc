@@ -2,7 +2,7 @@
 // draws steps on the model (sim/user/model), or takes one of the scripts here
 // through random settings. A script is only for what the model does not check.
 // Swarm.Marathon has the concurrent requests and the random faults, under which
-// few of these promises could be judged.
+// few of these invariants could be judged.
 
 #include <vector>
 

@@ -239,40 +239,40 @@ bool User::IsRunning(const std::string& deployment) {
   return Progress(deployment)["state"].AsString() == "running";
 }
 
-void User::Fail(const std::string& promise) {
-  transcript.Fail("it is not true that ", promise);
+void User::Fail(const std::string& invariant) {
+  transcript.Fail("it is not true that ", invariant);
 }
 
-void User::Require(bool holds, const std::string& promise) {
+void User::Require(bool holds, const std::string& invariant) {
   if (holds || world.failure()) return;
   const json::Value summaries = Get("/v2/quorate/apps");
   for (const json::Value& app : summaries["apps"].items()) {
     transcript.Add(app["id"].AsString(), " is ", app["status"].AsString(), ": ",
                    app["reason"].AsString());
   }
-  Fail(promise);
+  Fail(invariant);
 }
 
 void User::Await(const Condition& holds, io::Duration within,
-                 const std::string& promise) {
+                 const std::string& invariant) {
   const io::Instant began = world.now();
   while (!world.failure() && !holds()) {
     const io::Duration waited = world.now() - began;
-    if (waited >= within) return Require(false, promise);
+    if (waited >= within) return Require(false, invariant);
     world.RunFor(std::max<io::Duration>(250ms, waited / 16));
   }
 }
 
-void User::RequireQuiet(io::Duration time, const std::string& promise) {
+void User::RequireQuiet(io::Duration time, const std::string& invariant) {
   const size_t changes = instances.changes();
   world.RunFor(time);
-  Require(instances.changes() == changes, promise);
+  Require(instances.changes() == changes, invariant);
 }
 
 void User::RequireBetween(io::Duration time, io::Duration least,
-                          io::Duration most, const std::string& promise) {
+                          io::Duration most, const std::string& invariant) {
   Require(time >= least && time <= most,
-          StrCat(promise, ": it took ", SecondsIn(time), " s, and not ",
+          StrCat(invariant, ": it took ", SecondsIn(time), " s, and not ",
                  SecondsIn(least), " to ", SecondsIn(most)));
 }
 

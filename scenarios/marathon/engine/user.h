@@ -110,14 +110,14 @@ class User : public sim::stack::Testbed {
   json::Value Progress(const std::string& deployment);
   bool IsRunning(const std::string& deployment);
 
-  // Promises. Each is named by a sentence that should be true.
-  void Require(bool holds, const std::string& promise);
+  // Invariants. Each is named by a sentence that should be true.
+  void Require(bool holds, const std::string& invariant);
   void Await(const Condition& holds, io::Duration within,
-             const std::string& promise);
+             const std::string& invariant);
   // No task may start or end for that long.
-  void RequireQuiet(io::Duration time, const std::string& promise);
+  void RequireQuiet(io::Duration time, const std::string& invariant);
   void RequireBetween(io::Duration time, io::Duration least, io::Duration most,
-                      const std::string& promise);
+                      const std::string& invariant);
   // Until the next call, so many tasks of `app` must run at every moment.
   void Bound(const App& app, int least, int most);
   void Unbound() { instances.on_change = nullptr; }
@@ -163,7 +163,7 @@ class User : public sim::stack::Testbed {
  private:
   using Shown = std::map<std::string, std::string>;
 
-  void Fail(const std::string& promise);
+  void Fail(const std::string& invariant);
   void Subscribe();
   void RestartAgent();
   const std::vector<json::Value>& Events();
@@ -174,7 +174,7 @@ class User : public sim::stack::Testbed {
   std::string CompareWithHistory();
   Shown ReadShown();
   void AwaitAgreement(const std::function<std::string()>& difference,
-                      io::Duration within, const std::string& promise);
+                      io::Duration within, const std::string& invariant);
 
   sim::stack::Operator requests_{*this};
   sim::stack::MarathonChecks checks_{*this};
@@ -193,7 +193,7 @@ class User : public sim::stack::Testbed {
   std::vector<json::Value> events_;
 };
 
-// One thing that the user does, with the promises that belong to it.
+// One thing that the user does, with the invariants that belong to it.
 struct Operation {
   const char* name;  // That of its knob.
   void (*run)(User& user);

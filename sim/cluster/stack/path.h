@@ -1,4 +1,4 @@
-// The parts of the cluster that one request, command or promise depends on.
+// The parts of the cluster that one request, command or invariant depends on.
 // Only a fault of one of them exempts it from its check.
 //
 //   Path().Marathon().Program(balancer)
@@ -24,7 +24,7 @@ class Path {
   static Path Rollout(std::string prefix) {
     return Command().Launches().App(std::move(prefix));
   }
-  // For promises about the cluster as a whole.
+  // For invariants about the cluster as a whole.
   static Path Everything() {
     return Path().Marathon().Chronos().Servers().Agents().Links().Clocks();
   }

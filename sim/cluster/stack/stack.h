@@ -1,6 +1,6 @@
 // The state that the features of Swarm.Stack share, and their interface.
 //
-// Every check names its promise and its path:
+// Every check names its invariant and its path:
 //
 //   if (Breaks("a restart succeeds", Path::Command().Agents(), exit.began,
 //              !exit.status.ok()))
@@ -67,7 +67,7 @@ struct Stack {
 };
 
 // One subject of the swarm: what the operator does about it, and what the user
-// is promised. A feature uses commands, requests and the user's own processes,
+// may expect. A feature uses commands, requests and the user's own processes,
 // and never the state inside a server.
 class Feature {
  public:
@@ -103,7 +103,7 @@ class Feature {
     return stack_.product.cluster.agents();
   }
 
-  // A promise without a path holds under any fault.
+  // An invariant without a path holds under any fault.
   bool Breaks(const char* check, bool has_failed) {
     return Breaks(check, {}, now(), has_failed);
   }

@@ -1,4 +1,4 @@
-// Besides the promises of replica_model.h and offline_tools.h, this swarm
+// Besides the invariants of replica_model.h and offline_tools.h, this swarm
 // checks that:
 //
 // * a call fails only because of a fault;

@@ -15,7 +15,7 @@ class AdminFeature : public Feature {
   using Feature::Feature;
 
  protected:
-  // What the feature's commands and promises depend on.
+  // What the feature's commands and invariants depend on.
   virtual Path path() const = 0;
 
   Exit Mesos(const std::string& line, const std::string& input = "");

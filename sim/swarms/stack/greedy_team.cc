@@ -2,7 +2,7 @@
 // repair: deployments that wait forever, the memory for definitions, and event
 // streams.
 //
-// * The promises of all other features hold for the shop.
+// * The invariants of all other features hold for the shop.
 // * The lab never has more than half of the memory.
 // * The shop and the bridges get an event stream.
 

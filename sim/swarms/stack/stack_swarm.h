@@ -1,5 +1,5 @@
 // Swarm.Stack: the whole product under an operator and faults, judged only by
-// what its user sees. docs/internals/simulator.md describes it.
+// what its user sees. docs/internals/model.md describes it.
 
 #ifndef QUORATE_SIM_SWARMS_STACK_STACK_SWARM_H_
 #define QUORATE_SIM_SWARMS_STACK_STACK_SWARM_H_

@@ -1,6 +1,6 @@
 // A failover that waits for a moment of a command's work: a launch, the end of
 // a process, or any time in its first seconds. It begins only in a calm
-// cluster, so the promises about a single failover apply.
+// cluster, so the invariants about a single failover apply.
 
 #ifndef QUORATE_SIM_USER_MODEL_AMBUSH_H_
 #define QUORATE_SIM_USER_MODEL_AMBUSH_H_

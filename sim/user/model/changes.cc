@@ -254,8 +254,8 @@ void MayLookAtMixture(Model& m, const Project& project,
   }
 }
 
-// The user skips the verification of some correct files, and is then promised
-// nothing about requests.
+// The user skips the verification of some correct files, and may then expect
+// nothing of requests.
 void WatchRequests(Model& m, const Project& project, const State& file,
                    Request& request) {
   if (!project.IsDefective(file)) {

@@ -1,5 +1,5 @@
 // The commands that change the services of a project, what Marathon may commit
-// for them, and what their exit statuses promise.
+// for them, and what their exit statuses mean.
 
 #ifndef QUORATE_SIM_USER_MODEL_CHANGES_H_
 #define QUORATE_SIM_USER_MODEL_CHANGES_H_

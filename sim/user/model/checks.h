@@ -1,11 +1,11 @@
-// The two kinds of promise. Safety holds under any fault. Progress and time
+// The two kinds of invariant. Safety holds under any fault. Progress and time
 // limits hold while the cluster is calm: it has recovered from the last fault,
 // or has had the time to work around one that is permanent.
 //
 //   checks.Always("a restore keeps the data that it replaces", is_kept, name);
 //   checks.WhenCalm("a move stops its service briefly", began, gap < 20s);
 //
-// Shrinking compares the promises of two failures, so a promise names no
+// Shrinking compares the invariants of two failures, so an invariant names no
 // object.
 
 #ifndef QUORATE_SIM_USER_MODEL_CHECKS_H_
@@ -28,18 +28,20 @@ class Checks {
       : stack_(stack), calm_since_(io::Instant::min()) {}
 
   template <typename... Words>
-  void Always(const char* promise, bool holds, const Words&... details) {
-    CountJudged(stack_.world, promise, !calm_since_ || stack_.faults.lasting());
+  void Always(const char* invariant, bool holds, const Words&... details) {
+    CountJudged(stack_.world, invariant,
+                !calm_since_ || stack_.faults.lasting());
     if (!holds)
-      stack_.transcript.Fail("it is not true that ", promise, "\n", details...);
+      stack_.transcript.Fail("it is not true that ", invariant, "\n",
+                             details...);
   }
   template <typename... Words>
-  void WhenCalm(const char* promise, io::Instant since, bool holds,
+  void WhenCalm(const char* invariant, io::Instant since, bool holds,
                 const Words&... details) {
-    if (IsCalmSince(since)) Always(promise, holds, details...);
+    if (IsCalmSince(since)) Always(invariant, holds, details...);
   }
   // Waits until `deviation` returns "", or else fails the run.
-  void Await(const char* promise, io::Duration within,
+  void Await(const char* invariant, io::Duration within,
              const std::function<std::string()>& deviation) {
     World& world = stack_.world;
     const io::Instant began = world.now();
@@ -48,7 +50,7 @@ class Checks {
       world.RunFor(std::max<io::Duration>(1s, (world.now() - began) / 6));
       found = deviation();
     }
-    Always(promise, found.empty(), found);
+    Always(invariant, found.empty(), found);
   }
 
   bool is_calm() const { return calm_since_.has_value(); }

@@ -79,9 +79,9 @@ bool Clients::IsAnswered(const Client& client) const {
   });
 }
 
-void Clients::Require(const char* promise, const Client& client) {
+void Clients::Require(const char* invariant, const Client& client) {
   if (checks_.IsCalmSince(began_))
-    checks_.Always(promise, IsAnswered(client), client.app, ", port ",
+    checks_.Always(invariant, IsAnswered(client), client.app, ", port ",
                    client.port, ", host name '", client.host_name, "'");
 }
 

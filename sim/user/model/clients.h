@@ -36,7 +36,7 @@ class Clients {
   };
 
   bool IsAnswered(const Client& client) const;
-  void Require(const char* promise, const Client& client);
+  void Require(const char* invariant, const Client& client);
 
   Stack& stack_;
   Checks& checks_;

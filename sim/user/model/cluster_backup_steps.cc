@@ -18,7 +18,7 @@ namespace {
 constexpr char kBackUpCluster[] =
     "backup --repository=s3:b --secret=backups/password";
 constexpr int64_t kBackupDay = 24 * 3600;
-// The manual promises that old backups are removed again after so many.
+// The manual says that old backups are removed again after so many.
 constexpr int kBackupsAfterCopy = 3;
 
 backup::ClusterRepository OpenClusterRepository(Model& m) {

@@ -1,5 +1,5 @@
-// The promises that are checked whenever a process starts or ends, and as time
-// passes.
+// The invariants that are checked whenever a process starts or ends, and as
+// time passes.
 
 #ifndef QUORATE_SIM_USER_MODEL_EVENTS_H_
 #define QUORATE_SIM_USER_MODEL_EVENTS_H_

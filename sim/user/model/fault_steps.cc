@@ -389,6 +389,8 @@ std::vector<Step> FaultSteps() {
       {"step-break-transfer", 3, BreakTransfers},
       {"step-break-reload", 1, BreakReloads},
       {"step-refused-alerts", 1, RefuseAlerts},
+      // An instance's host loses its power while `mesos logs`, `ps` or `stats`
+      // runs. The output must be complete, or the command must fail.
       {"step-power-off-in-read", 3,
        [](Model& m) { return ReadFromProcess(m, /*cuts_power=*/true); }}};
 }

@@ -1,6 +1,6 @@
 // The project "news", which the cluster deploys from a Git repository. It has
-// two promises of its own: what runs is the last release that was asked for and
-// works, and each request runs its migration once.
+// two invariants of its own: what runs is the last release that was asked for
+// and works, and each request runs its migration once.
 
 #ifndef QUORATE_SIM_USER_MODEL_FOLLOWED_H_
 #define QUORATE_SIM_USER_MODEL_FOLLOWED_H_
@@ -42,7 +42,8 @@ void OnFollowedStarted(Model& m, const Instance& instance);
 // The branch gets a commit that the cluster's backup lacks, and that may have
 // been rolled back since. It must wait for the user.
 void PushAfterBackup(Model& m);
-// Checks the promises in a calm cluster, and leaves a working commit deployed.
+// Checks the invariants in a calm cluster, and leaves a working commit
+// deployed.
 void SettleFollowed(Model& m);
 
 }  // namespace quorate::sim::stack::model

@@ -96,12 +96,12 @@ void AwaitReportOfOriginal(Model& m) {
                ? ""
                : all;
   };
-  constexpr char kPromise[] =
+  constexpr char kInvariant[] =
       "another copy at the floating address is a problem while it runs";
   Recover(m);
-  m.checks.Await(kPromise, 2min, [&] { return deviation(true); });
+  m.checks.Await(kInvariant, 2min, [&] { return deviation(true); });
   m.other_balancer->Stop();
-  m.checks.Await(kPromise, 2min, [&] { return deviation(false); });
+  m.checks.Await(kInvariant, 2min, [&] { return deviation(false); });
   // The simulated load balancers cannot hold an address.
   m.Run("balancer --floating-address=none");
 }
@@ -169,8 +169,8 @@ SpareHost& CopyOf(Model& m, const MasterHost& host) {
   return copy;
 }
 
-void AwaitLeaders(Model& m, const char* promise, const MasterHost& host) {
-  m.checks.Await(promise, 30s, [&] {
+void AwaitLeaders(Model& m, const char* invariant, const MasterHost& host) {
+  m.checks.Await(invariant, 30s, [&] {
     const auto idle = std::ranges::find(host, false, &LogServer::leads);
     return idle == host.end() ? "" : idle->node->name() + " does not lead";
   });

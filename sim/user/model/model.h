@@ -8,7 +8,7 @@
 //    refuses no call (traffic.h). No file ends a site unnoticed (clients.h).
 // 4. Every command follows the laws of laws.h.
 // 5. At a checkpoint, all work has ended, and the API and the hosts show the
-//    model. What the user was promised can be redeemed (phases.h).
+//    model. Kept backups and versions can be restored (phases.h).
 //
 // Each project has one state. It follows Marathon's commits (commits.h), each
 // of which must be what a command predicts (changes.h). A specification

@@ -4,7 +4,7 @@
 // 2. Frozen faults. One fault stays, and all others heal. Whatever does not
 //    need the lost party must then work, and the next steps must succeed.
 // 3. The audit. The user follows the advice that is shown. Then everything
-//    heals, each leader restarts, and the user redeems what was promised.
+//    heals, each leader restarts, and the user restores a backup and a version.
 
 #ifndef QUORATE_SIM_USER_MODEL_PHASES_H_
 #define QUORATE_SIM_USER_MODEL_PHASES_H_

@@ -163,6 +163,23 @@ void RunRound(Model& m, int first, Pairs& pairs) {
 
 }  // namespace
 
+// These knobs change a whole run:
+//
+// * steps-short shortens outages, deadlines and clean-up timers.
+// * steps-laws, steps-second-user and steps-ambush are the percentages of the
+//   commands that meet a law's probe, a second user or an ambush.
+// * steps-programs adds shutdown work, data formats, long jobs and a shared
+//   path.
+// * steps-expiry lets kept volumes expire.
+// * steps-file-secrets adds secrets that the masters must collect.
+// * steps-revert-at ends the run at that step, by reverting any servers and
+//   agents to earlier snapshots while the faults go on. Each log must keep a
+//   witnessed change or report its loss. Such a run lacks the checkers of the
+//   masters' log and epochs.
+// * steps-skip-days lets that many days pass at the end. No service may end
+//   meanwhile.
+// * steps-skip-away keeps nothing (0), a host (1), an agent (2), Marathon (3)
+//   or Chronos (4) down for those days, which must remain a problem.
 void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
   using Kind = Plan::Kind;
   const auto add = [&](Plan::Knob knob) {

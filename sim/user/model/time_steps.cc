@@ -1,5 +1,5 @@
 // Days or months pass, and nobody looks after the cluster. This is the last
-// step of a run, since it ends the promises about kept copies, backups and
+// step of a run, since it ends the invariants about kept copies, backups and
 // logins.
 
 #include <algorithm>

@@ -138,8 +138,8 @@ void BackUpBesideCopy(Model& m, Volume& volume) {
                     is_kept, former);
 }
 
-// Another cluster backs up empty volumes of the same names. The promises about
-// data forbid that any later restore takes them.
+// Another cluster backs up empty volumes of the same names. The invariants
+// about data forbid that any later restore takes them.
 bool ShareVolumeRepositories(Model& m) {
   Volume* const volume = m.AnyVolume();
   if (volume == nullptr) return false;
@@ -290,8 +290,8 @@ bool RestoreProject(Model& m) {
   return true;
 }
 
-// The promises about data forbid any effect on a host that is in touch, and on
-// any other unless the user says that it is off.
+// The invariants about data forbid any effect on a host that is in touch, and
+// on any other unless the user says that it is off.
 bool RestoreLostVolumes(Model& m) {
   const bool is_off = m.Chance(70);
   for (auto& [name, volume] : m.data.volumes) {
@@ -337,7 +337,7 @@ bool RestoreUnderANewName(Model& m) {
 }
 
 bool ReturnToCopy(Model& m) {
-  // A copy that may expire at any moment was not promised.
+  // The user cannot rely on a copy that may expire at any moment.
   if (m.Knob("steps-expiry") != 0) return false;
   Volume* const volume = m.AnyVolume();
   if (volume == nullptr) return false;
