@@ -16,7 +16,13 @@ _MAX_WORDS = 56_000
 _UNCOUNTED = ("docs/reference/flags.md", "docs/reference/metrics.md",
               "docs/reference/marathon-answers.md", "docs/reference/routes.md")
 _INIT_PAGE = "docs/mesos/configuration.md"
-_INIT_SOURCE = "core/hosts/settings.cc"
+# Each source, and the text at which the flags that are set today begin.
+_INIT_SOURCES = {"core/hosts/settings.cc": "PolicyFlags(",
+                 "core/cli/commands/hosts/services.cc": "FlagsBesideSecurity("}
+# These name the host's own addresses and directories.
+_HOST_FLAGS = {"--bind_address", "--http_address", "--ip", "--work_dir"}
+_SWARM_PAGE = "docs/internals/simulator.md"
+_SWARM = re.compile(r'\bRegistration \w+\(\s*\{(?:\.name = )?"Swarm\.(\w+)"')
 _LINK_TARGET = re.compile(r"\]\([^)\s]+\)")
 # Whole words only: the names of alerts and metrics are released.
 _TERM = re.compile(
@@ -57,14 +63,29 @@ def init_flag_errors(root: pathlib.Path) -> Iterator[str]:
     """Yields a message for each flag of `mesos init` that its list omits."""
     page = (root / _INIT_PAGE).read_text("utf-8")
     listed = page.partition("## What `mesos init` sets")[2]
-    source = (root / _INIT_SOURCE).read_text("utf-8")
-    # The flags above PolicyFlags() are no longer set, and one sentence of the
-    # page stands for all flags of logins.
-    for flag in re.findall(r'"(--(?!authenticate_)\w+)',
-                           source[source.index("PolicyFlags("):]):
-        if "`" + flag not in listed:
-            yield (f"{_INIT_PAGE}: 'What mesos init sets' lacks {flag}, which "
-                   f"{_INIT_SOURCE} sets; add a row for it")
+    for name, begin in _INIT_SOURCES.items():
+        source = (root / name).read_text("utf-8")
+        # One sentence of the page stands for all flags of logins.
+        for flag in re.findall(r'"(--(?!authenticate_)\w+)',
+                               source[source.index(begin):]):
+            if flag not in _HOST_FLAGS and "`" + flag not in listed:
+                yield (f"{_INIT_PAGE}: 'What mesos init sets' lacks {flag}, "
+                       f"which {name} sets; add a row for it")
+
+
+def swarm_errors(root: pathlib.Path) -> Iterator[str]:
+    """Yields a message for each swarm that only the code or the table has."""
+    page = (root / _SWARM_PAGE).read_text("utf-8")
+    table = page.partition("| swarm | subject |")[2].partition("\n\n")[0]
+    listed = {name for cell in re.findall(r"^\|([^|]*)", table, re.MULTILINE)
+              for name in re.findall(r"`(\w+)`", cell)}
+    defined = {name for source in root.glob("scenarios/**/*.cc")
+               if not source.name.endswith("_test.cc")
+               for name in _SWARM.findall(source.read_text("utf-8"))}
+    for name in sorted(defined - listed):
+        yield f"{_SWARM_PAGE}: the table of swarms lacks {name}; add it"
+    for name in sorted(listed - defined):
+        yield f"{_SWARM_PAGE}: no file registers Swarm.{name}; remove it"
 
 
 def main(names: list[str]) -> int:
@@ -74,7 +95,7 @@ def main(names: list[str]) -> int:
         for name in names
         for number, term in foreign_terms(pathlib.Path(name).read_text("utf-8"))
     ]
-    for check in length_errors, index_errors, init_flag_errors:
+    for check in length_errors, index_errors, init_flag_errors, swarm_errors:
         messages.extend(check(pathlib.Path.cwd()))
     for message in messages:
         print(message)

@@ -45,9 +45,25 @@ class ManualTest(unittest.TestCase):
         self.assertIn("lacks mesos/volumes.md", message)
 
     def test_it_names_a_flag_of_init_that_the_list_lacks(self) -> None:
-        [message] = manual.init_flag_errors(self.tree({
+        first, second = manual.init_flag_errors(self.tree({
             "docs/mesos/configuration.md":
                 "`--new`\n## What `mesos init` sets\n`--listed=1`",
             "core/hosts/settings.cc": '"--former" PolicyFlags( "--listed=1" '
-                                      '"--authenticate_agents" "--new"'}))
-        self.assertIn("lacks --new,", message)
+                                      '"--authenticate_agents" "--new"',
+            "core/cli/commands/hosts/services.cc":
+                'FlagsBesideSecurity( "--ip=" "--other"'}))
+        self.assertIn("lacks --new,", first)
+        self.assertIn("lacks --other,", second)
+
+    def test_it_compares_the_table_of_swarms_with_the_code(self) -> None:
+        lacking, stale = manual.swarm_errors(self.tree({
+            "docs/internals/simulator.md":
+                "| swarm | subject |\n|---|---|\n| `Log`, `Gone` | `init` |\n"
+                "\n| `New` | in another table |\n",
+            "scenarios/a/swarms.cc":
+                'const Registration log({"Swarm.Log", nullptr});\n'
+                'const Registration kNew(\n    {.name = "Swarm.New"});\n',
+            "scenarios/a/runner_test.cc":
+                'const Registration fake({"Swarm.Fake", nullptr});\n'}))
+        self.assertIn("lacks New;", lacking)
+        self.assertIn("registers Swarm.Gone;", stale)
