@@ -1,6 +1,7 @@
 // The input edits a replica's superblock and journal, or reverts some of them
 // to a snapshot. Opening them must never crash, and the replica may serve only
-// what was written.
+// what was written. The edits repair no checksums, and a lost vote goes
+// unnoticed.
 
 #include <glog/logging.h>
 

@@ -1,7 +1,8 @@
 // The input makes the decisions of an operator who forms, grows, shrinks and
 // recovers a log of whole replicas, and who clones machines, reverts snapshots,
 // mistypes flags, and restores or forces on several hosts. See
-// sim/swarms/log/mistakes.h for what must hold.
+// sim/swarms/log/mistakes.h for what must hold. Swarm.Members tries the same
+// kinds of mistake faster.
 
 #include <glog/logging.h>
 
