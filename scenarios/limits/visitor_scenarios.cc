@@ -20,7 +20,8 @@ sim::Plan DrawVisitorPlan(uint64_t seed) {
   sim::Plan plan;
   plan.Add({"visitors", Kind::kSize, 60 + random->Below(740), 60, 800});
   plan.Add({"steps", Kind::kSize, 3 + random->Below(6), 1, 100});
-  for (const char* option : {"restarts", "deployments", "failed-reloads"})
+  for (const char* option :
+       {"restarts", "deployments", "failed-reloads", "http"})
     plan.Add({option, Kind::kOption, random->Below(2), 0, 1});
   return plan;
 }
@@ -38,6 +39,9 @@ class VisitorSwarm {
     balancer_.connections = [this] { return Connections(); };
     balancer_.connections_of = [this](const io::Endpoint& server) {
       return server == odd_server_ ? odd_connections_ : 10;
+    };
+    balancer_.drops_requests = [this](const io::Endpoint& server) {
+      return server == odd_server_ && odd_server_drops_;
     };
     RestartBalancer();
     Deploy();
@@ -75,6 +79,7 @@ class VisitorSwarm {
     const auto servers = balancer_.Weights(port_);
     if (servers.size() != 3) return world_.Fail("a server is missing");
     odd_server_ = std::next(servers.begin(), random_->Below(3))->first;
+    if (plan_.at("http") != 0) return CheckPause();
     odd_connections_ = random_->Below(2) * 100;
     world_.RunFor(5s);
     for (const auto& [server, weight] : balancer_.Weights(port_)) {
@@ -82,6 +87,19 @@ class VisitorSwarm {
       if (weight != (is_slow ? 1 : 100))
         world_.Fail(absl::StrCat(is_slow ? "a slow" : "a quick",
                                  " server has the weight ", weight));
+    }
+  }
+
+  // In HTTP mode, one server drops its requests for a while.
+  void CheckPause() {
+    for (const bool drops : {true, false}) {
+      odd_server_drops_ = drops;
+      world_.RunFor(drops ? 5s : 30s);
+      for (const auto& [server, weight] : balancer_.Weights(port_)) {
+        if ((weight == 0) != balancer_.drops_requests(server))
+          world_.Fail(weight == 0 ? "a sound server is paused"
+                                  : "a server that drops requests gets more");
+      }
     }
   }
 
@@ -101,7 +119,9 @@ class VisitorSwarm {
   void Deploy() {
     const sim::stack::Exit exit = site_.kiosk.Deploy(site_.kiosk.Service(
         "web", site_.kiosk.kForever,
-        absl::StrCat("scale: 3, ports: ['", ++port_, ":80']")));
+        absl::StrCat(
+            "scale: 3, ports: ['", ++port_, ":80']",
+            plan_.at("http") != 0 ? ", labels: {HAPROXY_0_MODE: http}" : "")));
     if (balancer_.failure_chance == 0) site_.ExpectSuccess(exit);
   }
 
@@ -133,10 +153,11 @@ class VisitorSwarm {
   uint64_t turned_away_ = 0;
   io::Endpoint odd_server_;
   uint64_t odd_connections_ = 0;
+  bool odd_server_drops_ = false;
 };
 
 // Idle visitors do not fill a load balancer, too many others are reported, and
-// only a slow server is spared.
+// only a slow or dropping server is spared.
 const Registration visitor_swarm({"Swarm.Visitors", nullptr, DrawVisitorPlan,
                                   [](sim::World& world, const sim::Plan& plan) {
                                     VisitorSwarm(world, plan).Run();

@@ -19,45 +19,21 @@ constexpr int kSparedWeight = 1;
 // All commands of one call must fit into one of HAProxy's buffers.
 constexpr size_t kMaxBackendsAsked = 32;
 constexpr size_t kMaxWeightChanges = 32;
+// A server that has been paused needs two looks to be paused again, so it gets
+// requests for a tenth of the time.
+constexpr int kLooksOfPause = 20;
+constexpr uint64_t kMinDrops = 3;
 
-struct ServerLoad {
-  absl::string_view name;
+}  // namespace
+
+struct Backlogs::Server {
+  std::string name;
   uint64_t connections = 0;
+  uint64_t requests = 0;
+  uint64_t drops = 0;
   int weight = 0;
   bool is_up = false;
 };
-
-// The servers other than fallbacks, by backend.
-std::map<std::string, std::vector<ServerLoad>> ServerLoads(
-    absl::string_view statistics) {
-  enum { kBackend, kName, kOpen = 4, kStatus = 17, kWeight, kIsActive };
-  std::map<std::string, std::vector<ServerLoad>> loads;
-  for (const absl::string_view line : absl::StrSplit(statistics, '\n')) {
-    const std::vector<absl::string_view> cells = absl::StrSplit(line, ',');
-    ServerLoad server;
-    if (cells.size() <= kIsActive ||
-        !absl::SimpleAtoi(cells[kOpen], &server.connections) ||
-        !absl::SimpleAtoi(cells[kWeight], &server.weight))
-      continue;
-    server.name = cells[kName];
-    server.is_up = absl::StartsWith(cells[kStatus], "UP");
-    if (cells[kIsActive] == "1")
-      loads[std::string(cells[kBackend])].push_back(server);
-  }
-  return loads;
-}
-
-// Of two medians this is the higher one, so at most a minority is spared.
-uint64_t MedianConnections(const std::vector<ServerLoad>& servers) {
-  std::vector<uint64_t> counts;
-  for (const ServerLoad& server : servers) {
-    if (server.is_up) counts.push_back(server.connections);
-  }
-  std::ranges::sort(counts);
-  return counts.empty() ? 0 : counts[counts.size() / 2];
-}
-
-}  // namespace
 
 std::string WeightOption(const Exposure& exposure) {
   return SparesBacklogs(exposure) ? absl::StrCat(" weight ", kUsualWeight) : "";
@@ -65,10 +41,14 @@ std::string WeightOption(const Exposure& exposure) {
 
 void Backlogs::SetConfig(const Config& running) {
   backends_.clear();
+  auto counters = std::exchange(counters_, {});
   for (const auto& [name, proxy] : running) {
-    if (SparesBacklogs(proxy.exposure) &&
-        (proxy.servers.size() > 2 || sparing_.contains(name)))
-      backends_.insert(name);
+    const bool is_http = PrefersLeastBusy(proxy.exposure);
+    if (!is_http && !SparesBacklogs(proxy.exposure)) continue;
+    if (proxy.servers.size() < (is_http ? 2 : 3) && !sparing_.contains(name))
+      continue;
+    backends_.insert(name);
+    if (is_http) counters_[name] = std::move(counters[name]);
   }
   std::erase_if(sparing_,
                 [this](const auto& name) { return !backends_.contains(name); });
@@ -87,21 +67,84 @@ std::vector<std::string> Backlogs::NextCommands(absl::string_view info) {
 }
 
 void Backlogs::Judge(absl::string_view output) {
-  for (auto& [backend, servers] : ServerLoads(output)) {
+  for (const auto& [backend, servers] : Parse(output)) {
     if (!backends_.contains(backend)) continue;
     sparing_.erase(backend);
-    const uint64_t backlog = 3 * MedianConnections(servers) + 4;
-    for (const ServerLoad& server : servers) {
-      const int weight =
-          server.connections >= backlog ? kSparedWeight : kUsualWeight;
-      if (std::min(weight, server.weight) < kUsualWeight)
-        sparing_.insert(backend);
-      if (weight == server.weight || changes_.size() >= kMaxWeightChanges)
-        continue;
-      changes_.push_back(
-          absl::StrCat("set weight ", backend, "/", server.name, " ", weight));
-    }
+    counters_.contains(backend) ? PauseDropping(backend, servers)
+                                : SpareSlow(backend, servers);
   }
+}
+
+// Returns the servers other than fallbacks, by backend.
+std::map<std::string, Backlogs::Servers> Backlogs::Parse(
+    absl::string_view statistics) {
+  enum { kBackend, kName, kOpen = 4, kTotal = 7, kDrops = 14 };
+  enum { kStatus = 17, kWeight, kIsActive };
+  std::map<std::string, Servers> backends;
+  for (const absl::string_view line : absl::StrSplit(statistics, '\n')) {
+    const std::vector<absl::string_view> cells = absl::StrSplit(line, ',');
+    Server server;
+    if (cells.size() <= kIsActive || cells[kIsActive] != "1" ||
+        !absl::SimpleAtoi(cells[kOpen], &server.connections) ||
+        !absl::SimpleAtoi(cells[kTotal], &server.requests) ||
+        !absl::SimpleAtoi(cells[kDrops], &server.drops) ||
+        !absl::SimpleAtoi(cells[kWeight], &server.weight))
+      continue;
+    server.name = std::string(cells[kName]);
+    server.is_up = absl::StartsWith(cells[kStatus], "UP");
+    backends[std::string(cells[kBackend])].push_back(std::move(server));
+  }
+  return backends;
+}
+
+void Backlogs::SpareSlow(const std::string& backend, const Servers& servers) {
+  std::vector<uint64_t> counts;
+  for (const Server& server : servers) {
+    if (server.is_up) counts.push_back(server.connections);
+  }
+  std::ranges::sort(counts);
+  // Of two medians this is the higher one, so at most a minority is spared.
+  const uint64_t median = counts.empty() ? 0 : counts[counts.size() / 2];
+  for (const Server& server : servers) {
+    const int weight =
+        server.connections >= 3 * median + 4 ? kSparedWeight : kUsualWeight;
+    if (std::min(weight, server.weight) < kUsualWeight)
+      sparing_.insert(backend);
+    if (weight != server.weight)
+      SetWeight(backend, server, absl::StrCat(weight));
+  }
+}
+
+void Backlogs::PauseDropping(const std::string& backend,
+                             const Servers& servers) {
+  auto& counters = counters_.at(backend);
+  const auto before = std::exchange(counters, {});
+  int excess = 0;  // Of the dropping servers over the others.
+  for (const Server& server : servers) {
+    Counters& now = counters[server.name] = {server.requests, server.drops};
+    if (const auto old = before.find(server.name); old != before.end()) {
+      const auto& [requests, drops, paused_looks] = old->second;
+      const bool drops_most = now.drops >= drops + kMinDrops &&
+                              2 * (now.drops - drops) > now.requests - requests;
+      now.paused_looks =
+          drops_most ? kLooksOfPause : std::max(paused_looks - 1, 0);
+    }
+    if (server.is_up) excess += now.paused_looks > 0 ? 1 : -1;
+  }
+  for (const Server& server : servers) {
+    const bool pauses = excess <= 0 && counters[server.name].paused_looks > 0;
+    if (pauses || server.weight == 0) sparing_.insert(backend);
+    // A template may have given the server its own weight.
+    if (pauses != (server.weight == 0))
+      SetWeight(backend, server, pauses ? "0" : "100%");
+  }
+}
+
+void Backlogs::SetWeight(const std::string& backend, const Server& server,
+                         absl::string_view weight) {
+  if (changes_.size() >= kMaxWeightChanges) return;
+  changes_.push_back(
+      absl::StrCat("set weight ", backend, "/", server.name, " ", weight));
 }
 
 }  // namespace quorate::haproxy

@@ -1,14 +1,21 @@
-// Spares the slow servers of ports in TCP mode.
+// Lowers the weights of servers that would otherwise get too many requests.
 //
-// HAProxy cannot see an error there, so `leastconn` would send most connections
-// to a server that fails at once. By default the servers therefore take turns,
-// and one that has far more open connections than the median gets a low weight.
-// Of two servers neither is spared: a slow one beside a sound one looks like a
-// sound one beside one that fails.
+// In TCP mode HAProxy cannot see an error, so `leastconn` would send most
+// connections to a server that fails at once. By default the servers therefore
+// take turns, and one that has far more open connections than the median gets a
+// low weight. Of two servers neither is spared: a slow one beside a sound one
+// looks like a sound one beside one that fails.
+//
+// In HTTP mode error_delay.h holds a server's errors, but HAProxy cannot hold
+// its own answer to a dropped connection. A server that drops most requests is
+// therefore paused with the weight 0. At most half of the servers are, because
+// the cause may be one broken URL.
 
 #ifndef QUORATE_CORE_NETWORK_HAPROXY_BACKLOGS_H_
 #define QUORATE_CORE_NETWORK_HAPROXY_BACKLOGS_H_
 
+#include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -21,6 +28,10 @@ namespace quorate::haproxy {
 // Only a port in TCP mode leaves its algorithm open.
 inline bool SparesBacklogs(const Exposure& exposure) {
   return exposure.balance.empty();
+}
+
+inline bool PrefersLeastBusy(const Exposure& exposure) {
+  return exposure.http && exposure.balance == "leastconn";
 }
 
 // Follows the definition of a server.
@@ -38,8 +49,25 @@ class Backlogs {
   void Judge(absl::string_view output);
 
  private:
+  struct Server;
+  // HAProxy's counters of one server, at the last look.
+  struct Counters {
+    uint64_t requests = 0;
+    uint64_t drops = 0;
+    int paused_looks = 0;  // Further looks for which it is paused.
+  };
+  using Servers = std::vector<Server>;
+
+  static std::map<std::string, Servers> Parse(absl::string_view statistics);
+  void SpareSlow(const std::string& backend, const Servers& servers);
+  void PauseDropping(const std::string& backend, const Servers& servers);
+  void SetWeight(const std::string& backend, const Server& server,
+                 absl::string_view weight);
+
   std::set<std::string> backends_;  // Those that could spare a server.
   std::set<std::string> sparing_;   // Those that do.
+  // For those in HTTP mode, by backend and server.
+  std::map<std::string, std::map<std::string, Counters>> counters_;
   std::string last_asked_;
   std::vector<std::string> changes_;
 };

@@ -15,14 +15,16 @@ struct StatRow {
   int connections = 0;
   int weight = 100;
   const char* status = "UP";
+  int requests = 0;
+  int drops = 0;
 };
 
 std::string StatisticsOf(const std::vector<StatRow>& rows) {
   std::string text = "# pxname,svname,qcur,qmax,scur\n";
   for (size_t i = 0; i < rows.size(); ++i) {
-    absl::StrAppend(&text, "a,s", i, ",0,0,", rows[i].connections,
-                    ",,,,,,,,,,,,,", rows[i].status, ",", rows[i].weight,
-                    ",1,0\n");
+    absl::StrAppend(&text, "a,s", i, ",0,0,", rows[i].connections, ",,,",
+                    rows[i].requests, ",,,,,,,", rows[i].drops, ",,,",
+                    rows[i].status, ",", rows[i].weight, ",1,0\n");
   }
   return text;
 }
@@ -54,6 +56,51 @@ TEST(BacklogsTest, OnlyAMinorityFarAboveTheMedianIsSpared) {
               absl::StrCat(changes, "show stat a 4 -1"))
         << StatisticsOf(rows);
   }
+}
+
+// Each server has had 100 requests since the first look.
+std::string ChangesAfter(Backlogs& backlogs, const std::vector<int>& drops,
+                         int first_weight = 1) {
+  std::vector<StatRow> rows;
+  for (const int count : drops)
+    rows.push_back({0, rows.empty() ? first_weight : 1, "UP", 100, count});
+  backlogs.Judge(StatisticsOf(rows));
+  std::vector<std::string> commands = backlogs.NextCommands(kBusyInfo);
+  commands.pop_back();
+  return absl::StrJoin(commands, ";");
+}
+
+Backlogs BacklogsOfSite() {
+  Proxy proxy = ProxyOfThree("leastconn");
+  proxy.exposure.http = true;
+  Backlogs backlogs;
+  backlogs.SetConfig({{"a", proxy}});
+  backlogs.Judge(StatisticsOf({{0, 1}, {0, 1}, {0, 1}}));
+  return backlogs;
+}
+
+TEST(BacklogsTest, AtMostHalfOfTheServersArePausedForDroppingMostRequests) {
+  const std::pair<std::vector<int>, const char*> cases[] = {
+      {{51, 0, 0}, "set weight a/s0 0"},
+      {{100, 0}, "set weight a/s0 0"},
+      {{50, 0, 0}, ""},
+      {{100, 100, 0}, ""},
+      {{100}, ""}};
+  for (const auto& [drops, changes] : cases) {
+    Backlogs backlogs = BacklogsOfSite();
+    EXPECT_EQ(ChangesAfter(backlogs, drops), changes)
+        << absl::StrJoin(drops, " ");
+  }
+}
+
+TEST(BacklogsTest, APauseEndsInTimeOrWithTheOtherServers) {
+  Backlogs backlogs = BacklogsOfSite();
+  ChangesAfter(backlogs, {100, 0});
+  Backlogs alone = backlogs;
+  EXPECT_EQ(ChangesAfter(alone, {100}, 0), "set weight a/s0 100%");
+  for (int look = 1; look < 20; ++look)
+    EXPECT_EQ(ChangesAfter(backlogs, {100, 0}, 0), "");
+  EXPECT_EQ(ChangesAfter(backlogs, {100, 0}, 0), "set weight a/s0 100%");
 }
 
 TEST(BacklogsTest, AnIdleHaproxyIsAskedOnlyUntilItsWeightsAreRestored) {

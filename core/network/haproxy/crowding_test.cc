@@ -42,6 +42,14 @@ TEST(CrowdingTest, APortAndTheSumHaveTheirOwnLimits) {
   }
 }
 
+TEST(CrowdingTest, AFullTcpPortLeavesTheKeepAliveOfTheSitesAlone) {
+  const std::string output =
+      absl::StrCat("\nMaxconn: 125\nCurrConns: 100\na,FRONTEND,,,100,100,100",
+                   std::string(69, ','), "tcp,\n");
+  EXPECT_EQ(Crowding(100).Judge(output, io::Instant()),
+            (Crowding::State{.crowded = false, .full = true}));
+}
+
 TEST(CrowdingTest, ItIsFullOnlyIfTheReloadHasNotHelped) {
   const struct {
     int second;

@@ -16,7 +16,7 @@ inline constexpr char kErrorDelayScript[] =
 
 // For a backend in HTTP mode.
 inline constexpr char kErrorDelayRule[] =
-    "http-response lua.delay if { status 500 502:504 } { nbsrv gt 1 } "
+    "http-response lua.delay if { status 429 500 502:504 } { nbsrv gt 1 } "
     "{ be_conn gt 1 }";
 
 }  // namespace quorate::haproxy

@@ -487,7 +487,7 @@ void RenderProxy(const std::string& name, const Proxy& proxy,
   }
   RenderTemplate("BACKEND_HEAD", context, text);
   if (exposure.http) RenderHttp(context, proxy, settings, clients, text);
-  if (exposure.http && exposure.balance == "leastconn")
+  if (PrefersLeastBusy(exposure))
     absl::StrAppend(&text, ".if feature(LUA)\n  ", kErrorDelayRule,
                     "\n.endif\n");
   if (hands_over) RenderHandOver(handed_over, text);

@@ -91,6 +91,20 @@ class CapacityTest(BridgeTest):
 
         await_true("the busy instances get their share", burst_is_shared)
 
+    def test_an_instance_that_drops_its_requests_is_paused(self):
+        service = self.ports[0]
+        self.put("web", service, instances=3, MODE="http")
+        dropping, *busy = self.await_service(service, 3)
+        (self.folder / f"drop.{dropping}").touch()
+        for port in busy:
+            (self.folder / f"hang.{port}").touch()
+        await_true("the busy instances get the requests", lambda: all(
+            self.start_work(service)[1] != dropping for _ in range(6)))
+        for port in busy:
+            (self.folder / f"hang.{port}").unlink()
+        await_true("it is tried again",
+                   lambda: fetch(service).json["port"] == dropping)
+
     def test_idle_visitors_make_room(self):
         self.relaunch(f"--max_connections={LIMIT}")
         self.put("web", self.ports[0], VHOST="a.test")
@@ -130,14 +144,8 @@ class CapacityTest(BridgeTest):
         self.put("web", self.ports[0], MODE="tcp", VHOST="a.test")
         self.await_service(self.ports[0])
         status = self.mesos.but(MESOS_MASTER=self.cluster.layout.url)
-        for _ in range(2):  # The reload makes room once.
-            reloads = self.bridge.count_in_log("reloaded HAProxy")
-            for _ in range(3 * LIMIT // 2):
-                self.enterContext(
-                    socket.create_connection((HOST, self.ports[0])))
-            await_true("HAProxy is reloaded or full", lambda: (
-                self.bridge.count_in_log("reloaded HAProxy") > reloads
-                or self.bridge.count_in_log("HAProxy is full")))
+        for _ in range(3 * LIMIT // 2):
+            self.enterContext(socket.create_connection((HOST, self.ports[0])))
         await_true("the problem is listed", lambda: (
             "haproxy.max_connections" in status("status", status=None)))
         self.assertTrue(self.bridge.serves())

@@ -3,7 +3,8 @@
     replica.py DIRECTORY
 
 A request for /work/NAME leaves the file DIRECTORY/NAME.PORT. It then waits
-while DIRECTORY/hang.PORT exists, and fails if DIRECTORY/fail.PORT does.
+while DIRECTORY/hang.PORT exists, and fails if DIRECTORY/fail.PORT does. With
+DIRECTORY/drop.PORT, it gets no answer.
 """
 
 import http.server
@@ -27,6 +28,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             flag(self.path.removeprefix("/work/")).touch()
         while is_work and flag("hang").exists():
             time.sleep(0.05)
+        if is_work and flag("drop").exists():
+            return
         body = json.dumps({"port": PORT}).encode()
         self.send_response(500 if is_work and flag("fail").exists() else 200)
         self.send_header("Content-Length", str(len(body)))

@@ -329,13 +329,19 @@ std::string HaproxyNode::Weigh(absl::string_view command) {
   Backend& backend = backends_.at(words[2]);
   if (words[0] == "set") {
     if (!backend.servers.contains(words.at(3))) return "No such server.\n";
-    backend.weights[words[3]] = std::stoi(words.at(4));
+    // Only servers with HAProxy's default weight get a percentage.
+    backend.weights[words[3]] = words.at(4) == "100%" ? 1 : std::stoi(words[4]);
     return "";
   }
   std::string rows;
   for (const auto& [name, server] : backend.servers) {
+    auto& [requests, drops] = backend.counters[name];
+    if (backend.weights.at(name) > 0) {
+      requests += 10;
+      if (drops_requests && drops_requests(server)) drops += 10;
+    }
     absl::StrAppend(&rows, words[2], ",", name, ",,,", connections_of(server),
-                    std::string(13, ','),
+                    ",,,", requests, ",,,,,,,", drops, ",,,",
                     backend.enabled.contains(name) ? "UP," : "MAINT,",
                     backend.weights.at(name), ",1\n");
   }

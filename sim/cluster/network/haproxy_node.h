@@ -12,6 +12,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -60,6 +61,8 @@ class HaproxyNode final : public Node {
   std::function<uint64_t()> connections;
   // The open connections of a server. It is set with the former.
   std::function<uint64_t(const io::Endpoint&)> connections_of;
+  // Whether a server drops the requests that it gets. If unset, none does.
+  std::function<bool(const io::Endpoint&)> drops_requests;
 
  private:
   class Bridge;
@@ -70,6 +73,8 @@ class HaproxyNode final : public Node {
     std::map<std::string, io::Endpoint> servers;  // By name.
     std::set<std::string> enabled;
     std::map<std::string, int> weights;
+    // The requests of each server, and those that it has dropped.
+    std::map<std::string, std::pair<int, int>> counters;
   };
 
   ProgramFactory MakeFactory() override;
