@@ -81,6 +81,27 @@ SCENARIO(LargeProjects, ARestartSparesManyUpgradedServices) {
   EXPECT_NOW(starts("/kiosk/" + LongName(kManyServices - 1)) == 2);
 }
 
+SCENARIO(LargeProjects, ACommandNamesManyServices) {
+  CalmSite s(world, 1);
+  std::string services = s.kiosk.Service("other", s.kiosk.kForever);
+  std::string names;
+  for (int i = 0; i < kManyServices; ++i) {
+    services += s.kiosk.Service(LongName(i), s.kiosk.kForever,
+                                "cpus: 0.01, mem_limit: 8m");
+    absl::StrAppend(&names, " kiosk/", LongName(i));
+  }
+  s.ExpectSuccess(s.kiosk.Deploy(services));
+  const sim::stack::Instance* const other = s.kiosk.Only("other");
+  s.ExpectSuccess(s.kiosk.Run("stop --keep-stopped" + names));
+  EXPECT_NOW(s.kiosk.Only(LongName(0)) == nullptr);
+  s.ExpectSuccess(s.kiosk.Run("start" + names));
+  s.ExpectSuccess(s.kiosk.Run("restart" + names));
+  EXPECT_NOW(std::ranges::count(s.stack.instances.history(),
+                                "/kiosk/" + LongName(kManyServices - 1),
+                                &sim::stack::Instance::app) == 3);
+  EXPECT_NOW(s.kiosk.Only("other") == other);
+}
+
 SCENARIO(OomKills, EachOneThatAServiceOutlivesIsAnEvent) {
   CalmSite s(world, 1);
   s.ExpectSuccess(s.kiosk.Deploy(s.kiosk.Service(

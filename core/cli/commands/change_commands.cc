@@ -242,21 +242,6 @@ std::vector<std::string> UpgradeMovedTags(Session& session,
   return upgraded;
 }
 
-void ExceptFromRestart(Session& session, const std::string& project,
-                       const std::vector<std::string>& ids,
-                       DefinitionFile& restart) {
-  if (ids.empty()) return;
-  const auto list = session.Check(session.AskMarathon<answers::ProjectList>(
-      {.target = answers::kProjectsPath + client::IdPath(project)}));
-  if (std::ranges::count(list.features(), answers::kListsInBodyFeature) > 0) {
-    restart.body = marathon::ObjectText(
-        [&](marathon::ObjectWriter& out) { out.Put("except", ids); });
-    return;
-  }
-  for (const std::string& id : ids)
-    absl::StrAppend(&restart.target, "except=", http::PercentEncode(id), "&");
-}
-
 [[noreturn]] void RestartServices(Session& session,
                                   const answers::Project& project, bool pull,
                                   const DeployOptions& options) {
@@ -266,8 +251,8 @@ void ExceptFromRestart(Session& session, const std::string& project,
                    "::restart", QueryOfVerifiedRoute(options)),
       "", answers::ToVector(project.services()), "POST"};
   if (pull) {
-    ExceptFromRestart(session, project.id(),
-                      UpgradeMovedTags(session, restart.ids, options), restart);
+    AddServiceList(session, project.id(), "except",
+                   UpgradeMovedTags(session, restart.ids, options), restart);
   }
   ExitWith(session, RunDeployment(session, restart, options));
 }
@@ -289,9 +274,10 @@ void ExceptFromRestart(Session& session, const std::string& project,
              {.message = options.dry_run ? kNothingChanged
                                          : "the services are upgraded"});
   ExitWith(session,
-           RunDeployment(session,
-                         RequestForServices(ids, "restart-services", options),
-                         options));
+           RunDeployment(
+               session,
+               RequestForServices(session, ids, "restart-services", options),
+               options));
 }
 
 void NoteThatStopLasts(Session& session, const std::vector<std::string>& ids) {
@@ -317,11 +303,12 @@ void NoteThatStopLasts(Session& session, const std::vector<std::string>& ids) {
         "leave out --keep-stopped, and deploy with --keep-instances");
     NoteThatStopLasts(session, ids);
   }
-  ExitWith(session, RunDeployment(
-                        session,
-                        lasts ? RequestForServices(ids, "keep-stopped", options)
-                              : RequestToScale(instances),
-                        options, paused_jobs));
+  ExitWith(session,
+           RunDeployment(
+               session,
+               lasts ? RequestForServices(session, ids, "keep-stopped", options)
+                     : RequestToScale(instances),
+               options, paused_jobs));
 }
 
 // The names and their numbers, from "NAME NUMBER" or from "NAME=NUMBER...".

@@ -197,9 +197,10 @@ void StartProject(Session& session) {
   const std::vector<std::string> ids =
       IdsOfServices(FindServiceSet(session, words));
   RequireComposeServices(session, ids, "'mesos scale' starts it");
-  StartServices(session,
-                RequestForServices(ids, "start-services", flags.options()),
-                pull, flags.options());
+  StartServices(
+      session,
+      RequestForServices(session, ids, "start-services", flags.options()), pull,
+      flags.options());
 }
 
 absl::StatusOr<answers::Project> FindProject(Session& session,

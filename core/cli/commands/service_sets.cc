@@ -14,6 +14,7 @@
 #include "core/cli/deploy/lines.h"
 #include "core/definitions/compose/cluster_state.h"
 #include "core/definitions/compose/names.h"
+#include "core/definitions/json/object.h"
 #include "core/definitions/spec/id.h"
 #include "core/protocol/answers/meanings.h"
 #include "core/protocol/answers/projects.pb.h"
@@ -101,16 +102,36 @@ void RequireComposeServices(Session& session,
   }
 }
 
-DefinitionFile RequestForServices(const std::vector<std::string>& ids,
+void AddServiceList(Session& session, const std::string& project,
+                    const char* key, const std::vector<std::string>& names,
+                    DefinitionFile& request) {
+  if (names.size() > 1) {
+    const auto list = session.Check(session.AskMarathon<answers::ProjectList>(
+        {.target = answers::kProjectsPath + client::IdPath(project)}));
+    if (std::ranges::count(list.features(), answers::kListsInBodyFeature) > 0) {
+      request.body = marathon::ObjectText(
+          [&](marathon::ObjectWriter& out) { out.Put(key, names); });
+      return;
+    }
+  }
+  for (const std::string& name : names)
+    absl::StrAppend(&request.target, key, "=", http::PercentEncode(name), "&");
+}
+
+DefinitionFile RequestForServices(Session& session,
+                                  const std::vector<std::string>& ids,
                                   const char* verb,
                                   const DeployOptions& options) {
-  std::string target = absl::StrCat(
-      answers::kProjectsPath, client::IdPath(marathon::ParentId(ids.front())),
-      "::", verb, QueryOfVerifiedRoute(options));
-  for (const std::string& id : ids)
-    absl::StrAppend(
-        &target, "service=", http::PercentEncode(compose::BaseName(id)), "&");
-  return {target, "", ids, "POST"};
+  const std::string project(marathon::ParentId(ids.front()));
+  DefinitionFile request = {
+      absl::StrCat(answers::kProjectsPath, client::IdPath(project), "::", verb,
+                   QueryOfVerifiedRoute(options)),
+      "", ids, "POST"};
+  std::vector<std::string> names;
+  names.reserve(ids.size());
+  for (const std::string& id : ids) names.push_back(compose::BaseName(id));
+  AddServiceList(session, project, "service", names, request);
+  return request;
 }
 
 DefinitionFile RequestToScale(const std::map<std::string, int64_t>& instances) {

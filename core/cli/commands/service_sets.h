@@ -25,8 +25,14 @@ void RequireComposeServices(Session& session,
                             const std::vector<std::string>& ids,
                             const std::string& remedy);
 
+// Adds the parameter `key` to a request for `project`. Several names go into
+// the body if Marathon takes them there, because a URL is limited.
+void AddServiceList(Session& session, const std::string& project,
+                    const char* key, const std::vector<std::string>& names,
+                    DefinitionFile& request);
 // `verb` is the route of a project that takes some of its services.
-DefinitionFile RequestForServices(const std::vector<std::string>& ids,
+DefinitionFile RequestForServices(Session& session,
+                                  const std::vector<std::string>& ids,
                                   const char* verb,
                                   const DeployOptions& options);
 DefinitionFile RequestToScale(const std::map<std::string, int64_t>& instances);

@@ -32,10 +32,24 @@ absl::StatusOr<Catalog::Specs> AllServices(const Call& call) {
       absl::StrCat("There is no project '", call.id, "'"));
 }
 
+// The list `key` of the URL and of the body, which is optional.
+absl::StatusOr<std::set<std::string>> ListOf(const Call& call,
+                                             const char* key) {
+  ASSIGN_OR_RETURN(
+      const json::Value body,
+      ParseDocument(call.request.body.empty() ? "{}" : call.request.body));
+  Problems problems;
+  const Field root(body, problems);
+  std::set<std::string> names = ReadServiceList(call, root, key);
+  if (!problems.empty()) return problems.ToStatus();
+  return names;
+}
+
 absl::StatusOr<Catalog::Specs> NamedServices(const Call& call) {
   ASSIGN_OR_RETURN(const Catalog::Specs all, AllServices(call));
+  ASSIGN_OR_RETURN(const auto names, ListOf(call, "service"));
   Catalog::Specs named;
-  for (const std::string& name : call.query.All("service")) {
+  for (const std::string& name : names) {
     const auto found = all.find(ResolveId(name, call.id));
     if (found == all.end())
       return absl::NotFoundError(absl::StrCat("The project ", call.id,
@@ -146,7 +160,9 @@ http::Response StopProject(const Call& call) {
 }
 
 http::Response KeepStopped(const Call& call) {
-  const bool is_separate = call.query.Last("service").has_value();
+  // A body without a list must not stop the whole project.
+  const bool is_separate =
+      call.query.Last("service").has_value() || !call.request.body.empty();
   const absl::StatusOr<Catalog::Specs> services =
       is_separate ? NamedServices(call) : AllServices(call);
   if (!services.ok()) return ErrorResponse(services.status());
@@ -207,14 +223,9 @@ http::Response RestartProject(const Call& call) {
         client::kNotRunningCode,
         absl::FailedPreconditionError(absl::StrCat(
             "No service of ", call.id, " runs", HowToStart(call)))));
-  const absl::StatusOr<json::Value> body =
-      ParseDocument(call.request.body.empty() ? "{}" : call.request.body);
-  if (!body.ok()) return MessageResponse(400, body.status().message());
-  Problems problems;
-  for (const std::string& id :
-       ReadServiceList(call, Field(*body, problems), "except"))
-    services->erase(id);
-  if (!problems.empty()) return ErrorResponse(problems.ToStatus());
+  const auto spared = ListOf(call, "except");
+  if (!spared.ok()) return ErrorResponse(spared.status());
+  for (const std::string& id : *spared) services->erase(id);
   return RestartEach(call, *services);
 }
 
