@@ -453,6 +453,17 @@ TEST_F(ComposeTest, ExtendsIsChargedForTheServiceThatItTakes) {
   EXPECT_EQ(At("s499.args"), "[a,b,499]");
 }
 
+TEST_F(ComposeTest, AFileCountsOnceForAllServicesThatUseIt) {
+  for (const char* name : {"a", "b", "c", "d", "e"})
+    files_[absl::StrCat("/shop/", name)] = absl::StrCat("FROM=", name);
+  std::string file = "services:\n";
+  for (int i = 0; i < 500; ++i)
+    absl::StrAppend(&file, "  s", i,
+                    ": {image: i, env_file: [a, b, c, d, e]}\n");
+  ASSERT_EQ(Read(file), "");
+  EXPECT_EQ(At("s499.env.FROM"), "e");
+}
+
 TEST_F(ComposeTest, AServiceIsChargedOnceForEachUse) {
   files_["/shop/.env"] = "MANY=" + std::string(64 << 10, 'x');
   std::string file = "services:\n  a: {image: i, x-data: [$MANY";

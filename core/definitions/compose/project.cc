@@ -26,7 +26,7 @@
 namespace quorate::cli::compose {
 namespace {
 
-constexpr size_t kMaxReads = 2000;
+constexpr size_t kMaxProjectFiles = 2000;
 constexpr size_t kMaxProjectBytes = 32 << 20;
 constexpr size_t kMaxProjectValues = 200'000;
 constexpr size_t kMaxServices = 500;
@@ -125,11 +125,11 @@ class Loader {
   bool Charge(const Node& node) {
     bytes_ += node.text.size();
     if (++values_ > kMaxProjectValues || bytes_ > kMaxProjectBytes ||
-        reads_ > kMaxReads) {
+        texts_.size() > kMaxProjectFiles) {
       if (report_.ok())
         report_.Refuse(node,
-                       "the project exceeds 200,000 values, 32 MiB or 2,000 "
-                       "files, counting each use; split it");
+                       "the project exceeds 2,000 files, or 200,000 values or "
+                       "32 MiB, counting each use; split it");
       return false;
     }
     return std::ranges::all_of(
@@ -142,11 +142,15 @@ class Loader {
 
   // The text of a file that `user` names, or null after an error.
   Node ReadText(const std::string& path, const Node& user) {
+    const auto [entry, is_new] = texts_.try_emplace(path);
+    if (is_new && report_.ok()) entry->second = ReadNewText(path, user);
+    return report_.ok() && Charge(entry->second) ? entry->second : Node();
+  }
+
+  Node ReadNewText(const std::string& path, const Node& user) {
     const std::string relative = RelativePath(options_.working_directory, path);
     const Node file = {.file = std::make_shared<std::string>(
                            relative.starts_with("../") ? path : relative)};
-    ++reads_;
-    if (!report_.ok()) return {};
     absl::StatusOr<std::string> text = files_.Read(path);
     if (text.ok()) {
       text =
@@ -162,8 +166,7 @@ class Loader {
                                             : ""));
       return {};
     }
-    const Node result = file.WithText(*text);
-    return Charge(result) ? result : Node();
+    return file.WithText(*text);
   }
 
   std::vector<YamlNode> Parse(const Node& file) {
@@ -478,7 +481,7 @@ class Loader {
   Project project_;
   std::map<std::string, Node> base_files_;  // By path.
   Variables base_variables_;  // They were substituted in `base_files_`.
-  size_t reads_ = 0;
+  std::map<std::string, Node> texts_;  // Of all files, by path.
   size_t bytes_ = 0;
   size_t values_ = 0;
 };
