@@ -325,14 +325,12 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     responder.Send(http::Response::Json(text));
   }
 
-  absl::Status SetRules(absl::string_view text) {
-    ASSIGN_OR_RETURN(rights::Rules rules, rights::Rules::Parse(text));
+  void SetRules(std::shared_ptr<const rights::Rules> rules) {
     if (rules_ != nullptr) {
-      for (const auto& warning : rules.Warnings()) LOG(WARNING) << warning;
+      for (const auto& warning : rules->Warnings()) LOG(WARNING) << warning;
     }
-    rules_ = std::make_shared<const rights::Rules>(std::move(rules));
+    rules_ = std::move(rules);
     streams_.CutRevoked();
-    return absl::OkStatus();
   }
 
   absl::StatusOr<wire::Handshake> Handshake(const wire::Handshake& peer) const {

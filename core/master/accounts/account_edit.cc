@@ -247,7 +247,7 @@ absl::Status AccountEdit::Finish() {
         "add NAME --right=administer`");
   }
   accounts_.set_revision(accounts_.revision() + 1);
-  return rights::Rules::Parse(json::ToText(merged)).status();
+  return rights::Rules::From(merged).status();
 }
 
 std::string AccountEdit::Summary() const {

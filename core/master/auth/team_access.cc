@@ -138,12 +138,11 @@ TeamAccess::TeamAccess(rights::AccountView& accounts) {
   auth::Settings& settings = accounts.settings();
   if (!settings.config().rights) return;
   accounts.AddRights(
-      *settings.config().rights, [this, &settings](absl::string_view text) {
-        ASSIGN_OR_RETURN(rights::Rules rules, rights::Rules::Parse(text));
-        rules_ = std::make_shared<const rights::Rules>(std::move(rules));
+      *settings.config().rights,
+      [this, &settings](std::shared_ptr<const rights::Rules> rules) {
+        rules_ = std::move(rules);
         settings.ExtendAcls(
             [this](auth::Acls& acls) { AddTeamRules(*rules_, acls); });
-        return absl::OkStatus();
       });
 }
 

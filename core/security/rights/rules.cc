@@ -192,6 +192,10 @@ std::vector<std::string> Team::Prefixes() const {
 
 absl::StatusOr<Rules> Rules::Parse(absl::string_view text) {
   ASSIGN_OR_RETURN(const json::Value file, auth::ParseStrictJson(text));
+  return From(file);
+}
+
+absl::StatusOr<Rules> Rules::From(const json::Value& file) {
   RETURN_IF_ERROR(auth::CheckKeys(
       file, {"administer", "read", "monitor", "fetch_keys", "teams"},
       "the top level"));

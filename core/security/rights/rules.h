@@ -17,6 +17,10 @@
 #include "core/security/rights/bounds.h"
 #include "core/security/rights/right.h"
 
+namespace quorate::json {
+class Value;
+}  // namespace quorate::json
+
 namespace quorate::rights {
 
 // The right's key in the file, or "none".
@@ -48,6 +52,7 @@ struct Rules {
   // InvalidArgument, with the place and the remedy, for unknown or repeated
   // keys, for entries that can never match, and for teams that overlap.
   static absl::StatusOr<Rules> Parse(absl::string_view text);
+  static absl::StatusOr<Rules> From(const json::Value& file);
 
   // What is valid, but lets one team reach the tasks of another.
   std::vector<std::string> Warnings() const;

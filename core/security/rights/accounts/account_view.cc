@@ -24,19 +24,15 @@ constexpr io::Duration kWriteRetry = std::chrono::seconds(5);
 // change against. The change must still take effect, since it may revoke a
 // right, so the file's conflicting teams give way.
 json::Value MergeWhatFits(const json::Value& file, const Accounts& accounts) {
-  json::Value::Object teams = file["teams"].members();
+  json::Value::Object teams;
   const auto merge = [&] {
     json::Value::Object part = file.members();
     part["teams"] = json::Value(teams);
     return MergeRights(json::Value(std::move(part)), accounts);
   };
-  const auto check = [&] {
-    return Rules::Parse(json::ToText(merge())).status();
-  };
-  if (check().ok()) return merge();
-  for (const auto& [name, team] : std::exchange(teams, {})) {
+  for (const auto& [name, team] : file["teams"].members()) {
     teams[name] = team;
-    const absl::Status fits = check();
+    const absl::Status fits = Rules::From(merge()).status();
     if (fits.ok()) continue;
     LOG(ERROR) << "the team " << name << " of --rights is not in force, "
                << "because it conflicts with a stored one: " << fits.message();
@@ -76,8 +72,7 @@ void KeptFile::Flush() {
       });
 }
 
-void AccountView::AddRights(const auth::Source& source,
-                            auth::Settings::Apply apply) {
+void AccountView::AddRights(const auth::Source& source, Apply apply) {
   apply_ = std::move(apply);
   security_.guard().AcceptFollowers();
   settings().Add("the rights", source,
@@ -121,12 +116,19 @@ absl::Status AccountView::SetFile(absl::string_view text) {
 
 absl::Status AccountView::ApplyRights() {
   if (apply_ != nullptr) {
-    json::Value merged = MergeWhatFits(file_, stored_);
-    const std::string text = json::ToText(merged);
+    json::Value merged = MergeRights(file_, stored_);
+    absl::StatusOr<Rules> rules = Rules::From(merged);
+    if (!rules.ok()) {
+      merged = MergeWhatFits(file_, stored_);
+      rules = Rules::From(merged);
+    }
+    RETURN_IF_ERROR(rules.status());
+    std::string text = json::ToText(merged);
     // New rules end all streams, which a new password must not do.
-    if (text == json::ToText(merged_)) return absl::OkStatus();
-    RETURN_IF_ERROR(apply_(text));
-    rules_ = std::make_shared<const Rules>(Rules::Parse(text).value());
+    if (text == merged_text_) return absl::OkStatus();
+    rules_ = std::make_shared<const Rules>(*std::move(rules));
+    apply_(rules_);
+    merged_text_ = std::move(text);
     merged_ = std::move(merged);
   }
   settings().SetAdministrators(Administrators());

@@ -13,6 +13,7 @@
 #ifndef QUORATE_CORE_SECURITY_RIGHTS_ACCOUNTS_ACCOUNT_VIEW_H_
 #define QUORATE_CORE_SECURITY_RIGHTS_ACCOUNTS_ACCOUNT_VIEW_H_
 
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -56,8 +57,9 @@ class AccountView {
   AccountView(io::Environment& environment, auth::Security& security)
       : security_(security), copy_(environment) {}
 
-  // Calls `apply` with the text of the rights whenever they change.
-  void AddRights(const auth::Source& source, auth::Settings::Apply apply);
+  // Calls `apply` whenever the rights change.
+  using Apply = std::function<void(std::shared_ptr<const Rules>)>;
+  void AddRights(const auth::Source& source, Apply apply);
   // Without a `work_dir`, no copy is kept.
   void Start(const std::string& work_dir);
   // Takes a serialized Accounts.
@@ -83,8 +85,9 @@ class AccountView {
   Accounts stored_;
   json::Value file_;
   json::Value merged_;
+  std::string merged_text_;
   std::shared_ptr<const Rules> rules_;
-  auth::Settings::Apply apply_;
+  Apply apply_;
   KeptFile copy_;
 };
 

@@ -2,7 +2,7 @@
 
 #include <functional>
 #include <initializer_list>
-#include <optional>
+#include <map>
 #include <utility>
 
 #include "core/security/auth/strict_json.h"
@@ -12,17 +12,27 @@ namespace {
 
 using json::Value;
 
-// The stored right of a user in a team, or at the top level if `team` is empty.
-std::optional<std::string> StoredRight(const StoredUser& user,
-                                       const std::string& team) {
-  if (team.empty() && user.has_right()) return user.right();
-  if (const auto* membership = FindNamed(user.teams(), team))
-    return membership->right();
-  if (user.ignores_files()) return "none";
-  return std::nullopt;
+// The users that have a stored right, by team and right. The top level has the
+// team "".
+using Members = std::map<std::pair<std::string, std::string>, Value::Array>;
+
+Members StoredMembers(const Accounts& accounts) {
+  Members members;
+  for (const StoredUser& user : accounts.users()) {
+    if (user.has_right()) members[{"", user.right()}].emplace_back(user.name());
+    for (const StoredUser::Membership& team : user.teams())
+      members[{team.name(), team.right()}].emplace_back(user.name());
+  }
+  return members;
 }
 
-void MergeMembers(const Accounts& accounts, const std::string& team,
+bool OverridesFile(const StoredUser& user, const std::string& team) {
+  return user.ignores_files() || (team.empty() && user.has_right()) ||
+         FindNamed(user.teams(), team) != nullptr;
+}
+
+void MergeMembers(const Accounts& accounts, const Members& stored,
+                  const std::string& team,
                   std::initializer_list<const char*> rights,
                   Value::Object& object) {
   for (const char* right : rights) {
@@ -30,12 +40,11 @@ void MergeMembers(const Accounts& accounts, const std::string& team,
     for (const Value* name : auth::ListOf(object[right])) {
       const StoredUser* user =
           FindNamed(accounts.users(), std::string(name->AsString()));
-      if (user == nullptr || !StoredRight(*user, team))
+      if (user == nullptr || !OverridesFile(*user, team))
         members.push_back(*name);
     }
-    for (const StoredUser& user : accounts.users()) {
-      if (StoredRight(user, team) == right) members.emplace_back(user.name());
-    }
+    if (const auto more = stored.find({team, right}); more != stored.end())
+      members.insert(members.end(), more->second.begin(), more->second.end());
     object[right] = Value(std::move(members));
   }
 }
@@ -54,15 +63,17 @@ Value MergeRights(const Value& file, const Accounts& accounts) {
       team[setting.name()] = json::Parse(setting.json()).value_or(Value());
     teams[stored.name()] = Value(std::move(team));
   }
+  const Members members = StoredMembers(accounts);
   for (auto& [name, value] : teams) {
     Value::Object team = value.members();
-    MergeMembers(accounts, name, {"read", "deploy", "administer"}, team);
+    MergeMembers(accounts, members, name, {"read", "deploy", "administer"},
+                 team);
     value = Value(std::move(team));
   }
   Value::Object merged = file.members();
   merged["teams"] = Value(std::move(teams));
-  MergeMembers(accounts, "", {"monitor", "fetch_keys", "read", "administer"},
-               merged);
+  MergeMembers(accounts, members, "",
+               {"monitor", "fetch_keys", "read", "administer"}, merged);
   return Value(std::move(merged));
 }
 
