@@ -56,8 +56,10 @@ _LEFT_OUT = {
         master GET /ui/agent/files/download, master GET /ui/agent/files/read,
         master GET /ui/events, master POST /ui/terminal,
         master POST /ui/terminal/input, master LIST_FILES, master READ_FILE,
-        master SUBSCRIBE, agent GET /files/browse, agent GET /files/download,
+        agent GET /files/browse, agent GET /files/download,
         agent GET /files/read, agent LIST_FILES, agent READ_FILE""",
+    "It streams events after the answer of GET_STATE, which has a row": """
+        master SUBSCRIBE""",
     "It carries other requests, which have rows of their own": """
         master GET /api/v1, master GET /api/v1/scheduler,
         master GET /ui/chronos/*, master GET /ui/marathon/*, agent POST /api/v1,
@@ -81,8 +83,6 @@ _LEFT_OUT = {
         master POST /images, master GET /images/*, master POST /images/*,
         master PUT /images/*, master GET /v2/*""",
     "It grows with one volume's data; see the benchmarks move and restore": """
-        marathon POST /v2/quorate/transfers,
-        marathon POST /v2/quorate/transfers{id},
         marathon DELETE /v2/quorate/transfers{id},
         marathon POST /v2/quorate/imports{id},
         marathon POST /v2/quorate/exports{id},
@@ -109,10 +109,10 @@ _LEFT_OUT = {
         marathon PUT /v2/quorate/drains/{name},
         marathon DELETE /v2/quorate/drains/{name},
         marathon POST /v2/quorate/images{id},
-        marathon POST /v2/quorate/host-paths{id},
+        marathon POST /v2/quorate/transfers,
         marathon PUT /v2/quorate/projects{id},
         marathon POST /v2/quorate/rollback{id}, master POST /maintenance/drains,
-        master POST /maintenance/schedule, master DRAIN_AGENT,
+        master DRAIN_AGENT,
         master REMOVE_QUOTA, master SET_QUOTA, master START_MAINTENANCE,
         master STOP_MAINTENANCE, master TEARDOWN,
         master UPDATE_MAINTENANCE_SCHEDULE, chronos PUT /iso8601,
@@ -126,9 +126,8 @@ _LEFT_OUT = {
         marathon DELETE /v2/quorate/operations{id},
         marathon POST /v2/quorate/leases{id},
         master DELETE /maintenance/drains""",
-    "It ends a server, and so the measurement; see the benchmark scale": """
-        marathon DELETE /v2/leader, master POST /machine/down,
-        master POST /machine/up, master MARK_AGENT_GONE""",
+    "It ends a server, and so the measurement; see marathon_failover": """
+        marathon DELETE /v2/leader""",
 }
 
 

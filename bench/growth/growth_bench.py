@@ -2,6 +2,7 @@
 
 Prints the growth of each program's CPU time, the worst first, and exits with 1
 if a step fails, a ratio is above 15, or an event loop has stalled for a second.
+The limit is 2 for a job that does not grow, and 30 for one that is quadratic.
 Needs root.
 """
 
@@ -22,6 +23,8 @@ from bench.nomad import sandbox
 
 FACTOR = 10
 MAX_RATIO = 15
+MAX_CONSTANT_RATIO = 2
+MAX_REWRITING_RATIO = 30
 MAX_STALL_SECONDS = 1
 # Smaller figures are noise, and count as these.
 FLOOR_SECONDS = 0.02
@@ -34,6 +37,8 @@ class Row:
     size: int
     usual: Sample
     large: Sample
+    is_constant: bool = False
+    rewriter: str = ""
 
     def usages(self, program: str) -> tuple[Usage, Usage]:
         return self.usual.programs[program], self.large.programs[program]
@@ -43,10 +48,16 @@ class Row:
                         for each in self.usages(program))
         return large / usual
 
-    def ratio(self) -> float:
+    def ratio(self, without: str = "") -> float:
         usual, large = (max(each.registry_requests, FLOOR_REQUESTS)
                         for each in (self.usual, self.large))
-        return max(large / usual, *map(self.cpu_ratio, self.usual.programs))
+        return max([large / usual, *map(
+            self.cpu_ratio, self.usual.programs.keys() - {without})])
+
+    def grows_too_fast(self) -> bool:
+        limit = MAX_CONSTANT_RATIO if self.is_constant else MAX_RATIO
+        return (self.ratio(without=self.rewriter) > limit
+                or self.ratio() > MAX_REWRITING_RATIO)
 
     def lines(self) -> list[list[str]]:
         """One for each program that is above the noise, the worst first."""
@@ -76,7 +87,7 @@ def longest_stalls(rows: list[Row]) -> dict[str, tuple[float, str]]:
 
 def faults(rows: list[Row]) -> list[str]:
     return [f"{row.work} grows {row.ratio():.0f}-fold"
-            for row in rows if row.ratio() > MAX_RATIO] + [
+            for row in rows if row.grows_too_fast()] + [
         f"{name} stalls for {seconds:.1f} s in {work}"
         for name, (seconds, work) in longest_stalls(rows).items()
         if seconds >= MAX_STALL_SECONDS]
@@ -201,9 +212,10 @@ def main() -> None:
         usual, large = (run(suite, steps, size, programs) for size in
                         (suite.usual_size, FACTOR * suite.usual_size))
         failures += usual.failures + large.failures
-        rows += [Row(work, suite.usual_size, sample, large.samples[work])
-                 for work, sample in usual.samples.items()
-                 if work in large.samples]
+        rows += [Row(step.name, suite.usual_size, usual.samples[step.name],
+                     large.samples[step.name], step.is_constant, step.rewriter)
+                 for step in steps
+                 if step.name in usual.samples.keys() & large.samples.keys()]
     shutil.rmtree(programs if failures else scratch)
     print(json.dumps(list(map(dataclasses.asdict, rows))) if flags.json
           else "\n".join(report(rows)))

@@ -1,5 +1,6 @@
 """The benchmark leaves out no command or route, and judges its figures."""
 
+import dataclasses
 import pathlib
 import re
 import unittest
@@ -86,6 +87,14 @@ class ReportTest(unittest.TestCase):
                                  row("c", 1, 1, requests=(10, 300))]),
             ["a grows 20-fold", "c grows 30-fold",
              "master stalls for 1.5 s in b"])
+
+    def test_the_limit_follows_the_job(self) -> None:
+        self.assertEqual(growth_bench.faults([
+            dataclasses.replace(row("a", 1, 3), is_constant=True),
+            dataclasses.replace(row("b", 1, 20), rewriter="master"),
+            dataclasses.replace(row("c", 1, 20), rewriter="chronos"),
+            dataclasses.replace(row("d", 1, 40), rewriter="master"),
+        ]), ["a grows 3-fold", "c grows 20-fold", "d grows 40-fold"])
 
     def test_the_worst_row_is_first(self) -> None:
         lines = growth_bench.report([row("fine", 1, 9), row("bad", 1, 50)])

@@ -151,6 +151,12 @@ class Rig(contextlib.ExitStack):
         self.names["framework"] = self.ask(
             "marathon", "GET", "/v2/info").json["frameworkId"]
 
+    def stop_measuring_agents(self) -> None:
+        """For the steps that end them."""
+        for name in "agent", "agent2":
+            self._watches.pop(name).ended.set()
+            del self._pids[name]
+
     def _log_in(self, admin: pathlib.Path) -> None:
         self._tls = ssl.create_default_context(cafile=admin / "ca.pem")
         login = b64encode((admin / "login").read_bytes().strip()).decode()
@@ -241,7 +247,7 @@ class Rig(contextlib.ExitStack):
         with contextlib.closing(
                 http_client.connect((HOST, SITES_PORT))) as connection:
             for _ in range(count):
-                answer = http_client.exchange(connection, "GET", "/",
+                answer = http_client.exchange(connection, "GET", "/api",
                                               headers={"Host": site})
                 if answer.status != 503:
                     raise OSError(f"{site} answers with {answer.status}")
@@ -268,7 +274,8 @@ class Rig(contextlib.ExitStack):
                 _cpu_seconds(pids[name]) - before[name],
                 _status_number(pids[name], "VmHWM") / 1024, watch.longest)
         # One agent may get all tasks of the usual size.
-        both = sample.programs.pop("agent"), sample.programs.pop("agent2")
+        both = [sample.programs.pop(name, Usage())
+                for name in ("agent", "agent2")]
         sample.programs["agents"] = Usage(sum(each.cpu for each in both),
                                           max(each.peak_mib for each in both),
                                           max(each.stall for each in both))

@@ -20,6 +20,8 @@ class Step:
     covers: tuple[str, ...] = ()  # Entries of coverage.operations().
     changes: bool = True  # If it does, the later steps depend on it.
     settles: bool = True  # False for a change whose deployment does not end.
+    is_constant: bool = False  # The same work at each size, among more things.
+    rewriter: str = ""  # See `rewriting`.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -34,6 +36,21 @@ class Suite:
 
 def prepare(run: Callable[[Rig], object]) -> Step:
     return Step("", run)
+
+
+def constant(*steps: Step) -> list[Step]:
+    return [dataclasses.replace(step, is_constant=True) for step in steps]
+
+
+def rewriting(program: str, *steps: Step) -> list[Step]:
+    """Series of changes, during which `program` must again and again write one
+    document that names all things. That job grows with their square."""
+    return [dataclasses.replace(step, rewriter=program) for step in steps]
+
+
+def covering(step: Step, *operations: str) -> Step:
+    """A command that sends these requests."""
+    return dataclasses.replace(step, covers=(*step.covers, *operations))
 
 
 def remember(name: str, server: str, target: str, *path: str | int) -> Step:

@@ -8,7 +8,9 @@ from typing import Any
 from bench.growth import coverage
 from bench.growth.rig import IMAGE, Rig
 from bench.growth.steps import (
-    Step, Suite, call, command, operator_call, prepare, remember, views)
+    Step, Suite, call, command, constant, covering, operator_call, prepare,
+    remember, rewriting, views)
+from prod.e2e.harness.harness import HOST
 
 _AGENT = {"agent_id": {"value": "$agent"}}
 _NEVER = "R/2100-01-01T00:00:00Z/P1D"
@@ -48,9 +50,8 @@ def _project(count: int = 0, chained: bool = False, **keys: Any) -> Step:
 
 def _switch(verb: str, line: str) -> Step:
     """A command that sends the project's route `verb`."""
-    step = command(line)
-    return dataclasses.replace(step, covers=(
-        *step.covers, "marathon POST /v2/quorate/projects{id}::" + verb))
+    return covering(command(line),
+                    "marathon POST /v2/quorate/projects{id}::" + verb)
 
 
 def _backup(name: str) -> list[Step]:
@@ -65,6 +66,9 @@ def _services(operations: list[str]) -> Suite:
         rig.names["all"] = " ".join(f"shop/s{i}" for i in range(rig.size))
 
     return Suite("services", 15, [
+        _project(volumes=["/usr/share:/shared:ro"]),
+        covering(command("deploy shop --dry-run", "host paths", changes=False),
+                 "marathon POST /v2/quorate/host-paths{id}"),
         _project(),
         *views("deploy shop --print", "deploy shop --dry-run"),
         command("deploy shop"),
@@ -119,8 +123,9 @@ def _chain() -> Suite:
     """Without the label, each service waits 3 s before it stops."""
     return Suite("chained services", 20, [
         _project(chained=True, labels={"QUORATE_DRAIN_SECONDS": "0"}),
-        command("deploy shop"),
-        command("down shop"),
+        # Each link of the chain changes the zone.
+        *rewriting("marathon-dns", command("deploy shop"),
+                   command("down shop")),
     ])
 
 
@@ -132,16 +137,16 @@ def _other_processes() -> Suite:
     return Suite("other processes", 200, [
         prepare(crowd),
         _project(10, stop_signal="SIGTERM", stop_grace_period="1s"),
-        command("deploy shop"),
-        *views("ps shop", "stats shop", "exec shop/s0 true"),
-        command("down shop"),
+        *constant(command("deploy shop"),
+                  *views("ps shop", "stats shop", "exec shop/s0 true"),
+                  command("down shop")),
     ])
 
 
 def _site(number: object, **keys: Any) -> dict[str, Any]:
     return {"id": f"/sites/a{number}", "cmd": "exec sleep 1d", "instances": 0,
             **_SMALL, "portDefinitions": [{"port": 0}],
-            "labels": {"HAPROXY_GROUP": "external",
+            "labels": {"HAPROXY_GROUP": "external", "HAPROXY_0_PATH": "/api",
                        "HAPROXY_0_VHOST": f"a{number}.test"}, **keys}
 
 
@@ -158,8 +163,8 @@ def _sites(operations: list[str]) -> Suite:
         prepare(write),
         command("deploy sites"),
         prepare(lambda rig: rig.await_site(f"a{rig.size - 1}.test")),
-        Step("2,000 requests to the last site",
-             lambda rig: rig.visit(f"a{rig.size - 1}.test", 2000)),
+        *constant(Step("2,000 requests to the last site",
+                       lambda rig: rig.visit(f"a{rig.size - 1}.test", 2000))),
         *views("apps", "status", "names", "events", "https", "balancer"),
         *_backup("sites"),
         command("export sites.jsonl"),
@@ -190,8 +195,10 @@ def _sites(operations: list[str]) -> Suite:
         call("marathon PUT /v2/apps{id}", app, {"mem": 36}),
         call("marathon PATCH /v2/apps{id}", app, {"mem": 37}),
         call("marathon POST /v2/apps{id}/restart", app + "/restart"),
-        call("marathon DELETE /v2/apps{id}", app),
-        call("marathon POST /v2/apps", body=_site("$i")),
+        # HAProxy gets a new configuration several times a second.
+        *rewriting("marathon-haproxy",
+                   call("marathon DELETE /v2/apps{id}", app),
+                   call("marathon POST /v2/apps", body=_site("$i"))),
         call("marathon POST /v2/groups{id}", group + "/g$i", {}),
         call("marathon DELETE /v2/groups{id}", group),
     ])
@@ -287,6 +294,22 @@ def _instances(operations: list[str]) -> Suite:
     ])
 
 
+def _lost_instances() -> Suite:
+    machines = [{"hostname": HOST, "ip": HOST}]
+    window = {"machine_ids": machines,
+              "unavailability": {"start": {"nanoseconds": 1}}}
+    return Suite("lost instances", 20, [
+        call("marathon POST /v2/apps", body=lambda rig: {
+            "id": "/web", "cmd": "exec sleep 1d", "instances": rig.size,
+            **_SMALL, "portDefinitions": []}),
+        prepare(Rig.stop_measuring_agents),
+        operator_call("master", "MARK_AGENT_GONE", _AGENT),
+        call("master POST /maintenance/schedule", body={"windows": [window]}),
+        call("master POST /machine/down", body=machines),
+        call("master POST /machine/up", body=machines),
+    ])
+
+
 def _other_pod_instances(rig: Rig) -> list[str]:
     status = rig.ask("marathon", "GET", "/v2/pods/pod::status").json
     return [each["id"] for each in status["instances"]
@@ -351,7 +374,9 @@ def _jobs(operations: list[str]) -> Suite:
         call("chronos PUT /job/{job}", job),
         call("chronos DELETE /task/kill/{job}", "/task/kill/job$i"),
         call("chronos PUT /job/success/{job}", "/job/success/job$i"),
-        call("chronos DELETE /job/{job}", job, note="the parents of one job"),
+        # Each deletion stores the child with its remaining parents.
+        *rewriting("chronos", call("chronos DELETE /job/{job}", job,
+                                   note="the parents of one job")),
         call("chronos POST /dependency",
              body=_job("child$i", parents=["last"])),
         command("delete last --force"),
@@ -431,9 +456,13 @@ def _volumes() -> Suite:
              "/v2/quorate/transfers/db"),
         call("marathon GET /v2/quorate/reservations"),
         call("marathon DELETE /v2/quorate/named-volumes{id}", volume),
-        dataclasses.replace(command("replace db/db-1"), covers=(
-            "mesos replace",
-            "marathon POST /v2/quorate/replicas{id}::replace")),
+        prepare(lambda rig: rig.mesos("secret set db/password", "password")),
+        covering(command("volume backup db --repository=$folder/backups "
+                         "--secret=db/password"),
+                 "marathon POST /v2/quorate/transfers{id}"),
+        *views("volume backups db", "volume transfers"),
+        covering(command("replace db/db-1"),
+                 "marathon POST /v2/quorate/replicas{id}::replace"),
         command("down db"),
     ])
 
@@ -442,5 +471,5 @@ def all_suites(operations: list[str]) -> list[Suite]:
     return [_services(operations), _chain(), _stubborn_services(),
             _apps_without_cgroups(), _other_processes(),
             _sites(operations), _pods(operations), _instances(operations),
-            _waiting_apps(), _jobs(operations), _secrets(), _teams(),
-            _volumes()]
+            _lost_instances(), _waiting_apps(), _jobs(operations), _secrets(),
+            _teams(), _volumes()]
