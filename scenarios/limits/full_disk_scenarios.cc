@@ -52,14 +52,21 @@ class FullDiskSwarm {
     leader_ = &cluster_.AwaitLeader(30s);
     const uint64_t epoch = leader_->epoch();
     SetFull(true);
-    if (plan_.at("burst") != 0) SendBurst();
+    if (plan_.at("burst") != 0) {
+      SendBurst();
+    } else {
+      world_.RunFor(30s);
+      CheckReads();  // The reserve is still there.
+    }
     UseUpReserve();
+    ChangeFrameworks(/*must_succeed=*/!lacks_quorum_);
     world_.RunFor(30s + std::chrono::milliseconds(plan_.at("full-ms")));
     CheckNothingEnded(epoch);
     CheckReads();
     SetFull(false);
     world_.RunFor(30s);
     site_.ExpectSuccess(StoreSecret());
+    ChangeFrameworks(/*must_succeed=*/true);
     CheckSecrets();
     CheckNothingEnded(epoch);
   }
@@ -123,6 +130,40 @@ class FullDiskSwarm {
       world_.Fail("the reserve of the full disks never ends");
   }
 
+  // Marathon and Chronos have reserves of their own.
+  void ChangeFrameworks(bool must_succeed) {
+    for (int i = 0; i < (must_succeed ? 1 : 300) && !world_.failure(); ++i) {
+      const std::string command = absl::StrCat("true ", ++changes_);
+      const io::Instant began = world_.now();
+      const absl::Status outcomes[] = {
+          mesos_
+              .Marathon({.method = "PUT",
+                         .target = "/v2/apps/idle?force=true",
+                         .body = absl::StrCat(R"({"instances": 0, "cmd": ")",
+                                              command, "\"}")})
+              .status(),
+          mesos_
+              .Chronos(
+                  {.method = "POST",
+                   .target = "/v1/scheduler/iso8601",
+                   .body = absl::StrCat(
+                       R"({"name": "never", "schedule": "R/2100-01-01T00:00:00Z/P1D", )",
+                       R"("command": ")", command, "\"}")})
+              .status()};
+      for (const absl::Status& outcome : outcomes) {
+        if (outcome.ok() || (!must_succeed && world_.now() - began < 2s &&
+                             absl::StrContains(outcome.message(), "disk full")))
+          continue;
+        world_.Fail(
+            absl::StrCat("a framework neither takes a change nor "
+                         "refuses it at once: ",
+                         outcome.message()));
+      }
+      if (!outcomes[0].ok() && !outcomes[1].ok()) return;
+    }
+    if (!must_succeed) world_.Fail("the reserve of a framework never ends");
+  }
+
   void CheckNothingEnded(uint64_t epoch) {
     for (sim::Node* node : site_.stack.product.nodes) {
       if (!node->running())
@@ -143,7 +184,8 @@ class FullDiskSwarm {
     const Exit status = mesos_.Run("status");
     site_.Expect(!absl::StrContains(status.output, "only the leading master"),
                  "the problems are listed", status);
-    site_.ExpectSuccess(mesos_.Run("agents"));
+    for (const char* command : {"agents", "apps", "jobs"})
+      site_.ExpectSuccess(mesos_.Run(command));
     CheckSecrets();
   }
 
@@ -166,6 +208,7 @@ class FullDiskSwarm {
   const uint64_t full_hosts_;  // One bit for each master.
   const bool lacks_quorum_;
   sim::MasterNode* leader_ = nullptr;
+  int changes_ = 0;
   std::map<std::string, bool> stored_;  // Whether each secret was accepted.
 };
 
