@@ -509,8 +509,8 @@ void Traefik::AddRoutes(const Field& service, App& app) const {
     if (places.empty()) {
       rule.Refuse(
           "the router needs a rule of Host(`NAME`), with PathPrefix, && and "
-          "||, and at most 50 alternatives; check its variables, or rewrite "
-          "it");
+          "||, and at most 50 alternatives and 8 levels of parentheses; check "
+          "its variables, or rewrite it");
       continue;
     }
 

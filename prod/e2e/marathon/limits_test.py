@@ -206,8 +206,8 @@ class LimitsTest(MarathonTest):
 
     def test_levels_of_defaults(self) -> None:
         self.check(16, lambda levels: self.project(
-            environment={"A": "${B:-" * levels + "}" * levels}), "16",
-            "--dry-run")
+            environment={"A": "${B:-" * levels + "}" * levels}),
+            "nested 16 deep", "--dry-run")
 
     def test_variables(self) -> None:
         self.check(10_000, lambda count: self.project(env_file=self.write(
@@ -236,7 +236,7 @@ class LimitsTest(MarathonTest):
             return {"services": {"s" + each: self.service(
                 ports=[f"{each}:{each}"]) for each in ranges}}
 
-        self.check(4096, make, "4,096 ports", "--dry-run")
+        self.check(4096, make, "4,096 ports")
 
     def test_mounts(self) -> None:
         self.check(100, lambda count: {
@@ -263,9 +263,12 @@ class LimitsTest(MarathonTest):
 
     def test_replicas_with_a_volume_each(self) -> None:
         self.check(50, lambda count: {
-            **self.project(scale=count, volumes=["rows:/data"]),
+            **self.project(
+                **{**RUNNING, "scale": count}, cpus=0.01, mem_limit="8m",
+                deploy={"placement": {"max_replicas_per_node": count}},
+                volumes=["rows:/data"]),
             "volumes": {"rows": {"name": "rows-{{.Task.Slot}}"}}},
-            "at most 50", "--dry-run")
+            "at most 50")
 
     def test_the_volumes_of_an_image(self) -> None:
         def make(count: int) -> Json:
@@ -289,14 +292,14 @@ class LimitsTest(MarathonTest):
         shared = new_folder()
         for name in named("d", 101):
             (shared / name).mkdir()
-        self.check(100, lambda count: self.project(volumes=[
-            f"{shared}/{name}:/{name}" for name in named("d", count)]),
-            "100 items", "--dry-run")
+        self.check(100, lambda count: self.project(**RUNNING, volumes=[
+            f"{shared}/{name}:/{name}:ro" for name in named("d", count)]),
+            "100 items")
 
     def test_uploads(self) -> None:
         self.check(64, lambda count: self.project(volumes=[
             f"{self.write(name, name)}:/{name}:ro"
-            for name in named("f", count)]), "64")
+            for name in named("f", count)]), "most 64")
 
     def test_the_size_of_an_upload(self) -> None:
         def make(size: int) -> Json:
@@ -330,13 +333,12 @@ class LimitsTest(MarathonTest):
 
     def test_steps(self) -> None:
         self.check(16, lambda count: self.project(
-            scale=1, pre_start=[{"command": "true"}] * count), "16 steps",
-            "--dry-run")
+            **RUNNING, pre_start=[{"command": "true"}] * count), "16 steps")
 
     def test_hooks(self) -> None:
         for kind in ("post_start", "pre_stop"):
             self.check(16, lambda count: self.project(
-                **{kind: [{"command": "true"}] * count}), "16")
+                **{kind: [{"command": "true"}] * count}), "16 hooks")
 
     def test_the_size_of_hooks(self) -> None:
         def make(size: int) -> Json:
@@ -351,6 +353,63 @@ class LimitsTest(MarathonTest):
             "traefik.http.routers.a.rule": " || ".join(
                 f"Host(`{name}.test`)" for name in named("h", count))}),
             "50 alternatives")
+
+    def test_parentheses_of_a_rule(self) -> None:
+        self.check(8, lambda levels: self.project(expose=[80], labels={
+            "traefik.http.routers.a.rule":
+            "(" * levels + "Host(`a.test`)" + ")" * levels}), "8 levels")
+
+    def test_durations(self) -> None:
+        self.check(365 * 86400, lambda seconds: self.project(
+            stop_grace_period=f"{seconds}s"), "at most a year")
+
+    def test_the_name_of_a_service(self) -> None:
+        self.check(63, lambda size: {"services": {"w" * size: self.service()}},
+                   "63 bytes")
+
+    def test_the_id_of_a_service(self) -> None:
+        self.check(180 - len("/shop/"), lambda size: {"services": {
+            "w" * size: self.service(network_mode="none")}}, "180")
+
+    def test_a_link_in_an_upload(self) -> None:
+        def make(size: int) -> Json:
+            self.write("site/file", "")
+            link = self.folder / "site/link"
+            link.unlink(missing_ok=True)
+            link.symlink_to(".".ljust(size - len("file"), "/") + "file")
+            return self.project(volumes=["./site:/site:ro"])
+
+        self.check(1024, make, "1,024 bytes")
+
+    def test_the_size_of_a_service(self) -> None:
+        self.write(".env", "PART=" + "x" * (32 << 10))
+        # The rest of the service takes the place of one part.
+        self.check(63, lambda parts: self.project(
+            labels=dict.fromkeys(named("l", parts), "$PART")), "2 MiB")
+
+    def test_the_variables_of_a_followed_repository(self) -> None:
+        def follow(size: int, status: int) -> str:
+            return self.call("PUT", "/v2/quorate/sources/pasted", {
+                "file": json.dumps(self.project()), "hold": True,
+                "variables": "A=".ljust(size, "x")}, status).text
+
+        follow(256 << 10, 200)
+        self.assertIn("262144 bytes", follow((256 << 10) + 1, 422))
+        self.call("DELETE", "/v2/quorate/sources/pasted", status=200)
+
+    def test_pairs_of_host_and_path(self) -> None:
+        hosts = ",".join(name + ".test" for name in named("h", 50))
+
+        def make(pairs: int) -> Json:
+            labels = {}
+            for port, first in enumerate(range(0, pairs, 2500)):
+                is_whole = pairs - first >= 2500
+                labels[f"HAPROXY_{port}_VHOST"] = hosts if is_whole else "a.test"
+                labels[f"HAPROXY_{port}_PATH"] = ",".join(
+                    named(f"/{port}/", 50 if is_whole else pairs - first))
+            return self.project(expose=[80, 81, 82], labels=labels)
+
+        self.check(5000, make, "may have 5,000")
 
     def test_labels_for_traefik(self) -> None:
         self.check(200, lambda count: self.project(expose=[80], labels={
@@ -371,11 +430,12 @@ class LimitsTest(MarathonTest):
     def test_networks(self) -> None:
         self.check(8, lambda count: {
             **self.project(networks=named("n", count)),
-            "networks": dict.fromkeys(named("n", count))}, "8")
+            "networks": dict.fromkeys(named("n", count))},
+            "8 cluster networks")
 
     def test_aliases(self) -> None:
         self.check(16, lambda count: self.project(
-            networks={"default": {"aliases": named("a", count)}}), "16")
+            networks={"default": {"aliases": named("a", count)}}), "most 16")
 
 
 if __name__ == "__main__":
