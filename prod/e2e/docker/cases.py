@@ -139,7 +139,7 @@ CASES = [
         "mixes", command="/probe 'a b' $$c", entrypoint=["/probe", "first"],
         environment={"A": "x y", "EMPTY": "", "NUMBER": 1.5, "UNSET": None,
                      "OUTER": "${OUTER:-none}", "PORT": "7",
-                     "LATER": "${LATER:-none}"},
+                     "LATER": "${LATER:-none}", "IGNORED": "${IGNORED:-none}"},
         healthcheck={"test": "true", "interval": "10s"}, init=True,
         read_only=True, stop_signal="SIGUSR1", tty=True, user="app",
         working_dir="/made/here"),
@@ -154,9 +154,12 @@ CASES = [
     _case(build=".", image=founded.BUSYBOX, use="read"),
     _case("user-number", user="4321:50"),
     _case(cpu_quota=50000, cpu_period=100000, use="alone"),
-    _case(memswap_limit="200m", mem_limit="100m", use="read"),
+    *(_case("swap-" + name, memswap_limit=limit, mem_limit="100m", use="alone")
+      for name, limit in (("some", "150m"), ("none", "100m"), ("all", -1))),
     _case(container_name="@-given", NAMES="@-given"),
     _case(dns=[hosts.OPERATOR_IP]),
+    _case("rights-dns", cap_add=["NET_ADMIN"], dns=[hosts.OPERATOR_IP],
+          use="alone"),
     _case(env_file=["@.env"], files={"@.env": "B='q $x'\nC=\"a\\tb\" # c\n"}),
     _case(label_file=["@.labels"], files={"@.labels": "a=b\n"}),
     _case(extends={"file": "@-base.yaml", "service": "base"}, files={

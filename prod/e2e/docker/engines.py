@@ -90,7 +90,8 @@ class Engine:
 
     def _write(self, chosen: list[cases.Case], release: int) -> None:
         project = {"name": cases.PROJECT}
-        files = {".env": "OUTER=outer\nCOMPOSE_PROFILES=on\n",
+        files = {".env": "OUTER=replaced\nIGNORED=replaced\n",
+                 "first.env": "OUTER=outer\nLATER=first\nCOMPOSE_PROFILES=on\n",
                  "later.env": "LATER=later\n"}
         for case in chosen:
             project = cases.merge(project, case.project(release))
@@ -101,7 +102,7 @@ class Engine:
                   "-exec chmod 600 {} +")
 
     def _run(self, command: str) -> None:
-        self._host.run("cd p; export COMPOSE_ENV_FILES=.env,later.env; "
+        self._host.run("cd p; export COMPOSE_ENV_FILES=first.env,later.env; "
                        + command, seconds=1200)
 
     def refusal(self, chosen: list[cases.Case]) -> str:

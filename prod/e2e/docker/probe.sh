@@ -48,7 +48,8 @@ swap_limit() (
   cat memory.swap.max && exit
   read -r both <memory/memory.memsw.limit_in_bytes || exit
   read -r memory <memory/memory.limit_in_bytes
-  echo $((both - memory))
+  # Without a limit, the kernel shows its largest number.
+  [ "${#both}" -lt 19 ] && echo $((both - memory)) || echo max
 )
 
 files() {

@@ -151,7 +151,7 @@ class CapacityTest(BridgeTest):
         self.assertTrue(self.bridge.serves())
         self.assertEqual(
             fetch(self.bridge.http_port, Host="a.test").status, 200)
-        self.assertEqual(b"ok", subprocess.check_output(
+        await_true("it is fit", lambda: b"ok" == subprocess.check_output(
             ["curl", "-sS", "--noproxy", "*", "-m", "30", "--unix-socket",
              "health.sock", f"http://{HOST}/_quorate/health"],
             cwd=self.bridge.work))
