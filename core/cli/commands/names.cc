@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -23,9 +24,25 @@
 namespace quorate::cli::commands {
 namespace {
 
+// The project of the working directory, which is read when it is first needed.
+class LazyProject {
+ public:
+  explicit LazyProject(Shell& shell) : shell_(shell) {}
+
+  const std::optional<compose::Project>& Get() const {
+    if (!std::exchange(is_read_, true)) project_ = LocalProject(shell_);
+    return project_;
+  }
+
+ private:
+  Shell& shell_;
+  mutable bool is_read_ = false;
+  mutable std::optional<compose::Project> project_;
+};
+
 // The id that the service `word` would have: PROJECT/SERVICE, or a service of
 // the project in the working directory. Empty if it can be neither.
-std::string IdOfService(Shell& shell, const std::string& word) {
+std::string IdOfService(const LazyProject& local, const std::string& word) {
   if (absl::StrContains(word, '/')) {
     const auto [project, service] =
         compose::Cut(absl::StripPrefix(word, "/"), "/");
@@ -35,7 +52,7 @@ std::string IdOfService(Shell& shell, const std::string& word) {
                ? ""
                : id;
   }
-  const auto project = LocalProject(shell);
+  const auto& project = local.Get();
   return project && project->root["services"].members.contains(word)
              ? compose::AppId(project->name, word)
              : "";
@@ -84,10 +101,10 @@ bool HidesNames(const absl::Status& error) {
 }
 
 // In the directory of a project, an unknown name is likely a mistyped service.
-absl::Status WithLocalProject(Shell& shell, const std::string& word,
+absl::Status WithLocalProject(const LazyProject& local, const std::string& word,
                               const absl::Status& unknown) {
   if (!MayBeApp(word) || !MayBeJob(word)) return unknown;
-  const auto project = LocalProject(shell);
+  const auto& project = local.Get();
   if (!project || project->name.empty() || project->name == word)
     return unknown;
   return absl::NotFoundError(
@@ -96,12 +113,13 @@ absl::Status WithLocalProject(Shell& shell, const std::string& word,
 }
 
 // Like cli::FindWorkload, and also knows the names of Compose services.
-absl::StatusOr<Workload> FindAmong(Session& session, const std::string& word,
+absl::StatusOr<Workload> FindAmong(const LazyProject& local,
+                                   const std::string& word,
                                    const std::vector<Workload>& all) {
   absl::StatusOr<Workload> found = cli::FindWorkload(word, all);
-  const std::string id = IdOfService(session.shell(), word);
+  const std::string id = IdOfService(local, word);
   if (id.empty() && absl::IsNotFound(found.status()))
-    return WithLocalProject(session.shell(), word, found.status());
+    return WithLocalProject(local, word, found.status());
   if (id.empty() || (found.ok() && !MayBeJob(word))) return found;
   absl::StatusOr<Workload> service = cli::FindWorkload(id, all);
   if (!service.ok()) return found;
@@ -112,32 +130,37 @@ absl::StatusOr<Workload> FindAmong(Session& session, const std::string& word,
                    id, " or ", found->FullName()));
 }
 
-}  // namespace
+// What Marathon and Chronos list, as far as they were asked.
+struct NameLists {
+  NameLists(Session& session, bool asks_apps, bool asks_jobs) {
+    if (asks_apps)
+      apps = ListOf<answers::AppList>(session, session.FindMarathon(),
+                                      kAppsTarget);
+    if (asks_jobs)
+      jobs = ListOf<client::JobSummaryList>(session, session.FindChronos(),
+                                            kJobsTarget);
+    all = ListWorkloads(apps.value_or(json::Value()),
+                        jobs.value_or(json::Value()));
+  }
 
-absl::StatusOr<Workload> FindWorkload(Session& session,
-                                      const std::string& word) {
-  const bool may_be_app = MayBeApp(word);
-  const bool may_be_job = MayBeJob(word);
   absl::StatusOr<json::Value> apps = json::Value();
   absl::StatusOr<json::Value> jobs = json::Value();
-  if (may_be_app)
-    apps =
-        ListOf<answers::AppList>(session, session.FindMarathon(), kAppsTarget);
-  if (may_be_job)
-    jobs = ListOf<client::JobSummaryList>(session, session.FindChronos(),
-                                          kJobsTarget);
+  std::vector<Workload> all;
+};
+
+absl::StatusOr<Workload> FindInLists(Session& session, const LazyProject& local,
+                                     const std::string& word,
+                                     const NameLists& lists) {
+  const auto& [apps, jobs, all] = lists;
   // A framework that refuses the user has nothing that the user can mean.
   for (const auto* list : {&apps, &jobs}) {
     if (!HidesNames(list->status())) continue;
-    if (!may_be_app || !may_be_job) return list->status();
+    if (!MayBeApp(word) || !MayBeJob(word)) return list->status();
     return absl::UnavailableError(absl::StrCat(
         list->status().message(), "\nTo ask only one framework, write /", word,
         " for an app or job:", word, " for a job."));
   }
-  absl::StatusOr<Workload> found =
-      FindAmong(session, word,
-                ListWorkloads(apps.value_or(json::Value()),
-                              jobs.value_or(json::Value())));
+  absl::StatusOr<Workload> found = FindAmong(local, word, all);
   for (const auto* list : {&apps, &jobs}) {
     // The framework that the user has named stays usable without the masters.
     if (found.ok() && absl::IsFailedPrecondition(list->status())) {
@@ -157,8 +180,29 @@ absl::StatusOr<Workload> FindWorkload(Session& session,
   return found;
 }
 
+}  // namespace
+
+absl::StatusOr<Workload> FindWorkload(Session& session,
+                                      const std::string& word) {
+  return FindWorkloads(session, {word}).front();
+}
+
+std::vector<absl::StatusOr<Workload>> FindWorkloads(
+    Session& session, const std::vector<std::string>& words) {
+  const LazyProject local(session.shell());
+  std::map<std::pair<bool, bool>, NameLists> lists;
+  std::vector<absl::StatusOr<Workload>> found;
+  for (const std::string& word : words) {
+    const std::pair kinds(MayBeApp(word), MayBeJob(word));
+    const auto entry =
+        lists.try_emplace(kinds, session, kinds.first, kinds.second).first;
+    found.push_back(FindInLists(session, local, word, entry->second));
+  }
+  return found;
+}
+
 std::string ExpandServiceName(Session& session, const std::string& word) {
-  const std::string id = IdOfService(session.shell(), word);
+  const std::string id = IdOfService(LazyProject(session.shell()), word);
   if (id.empty()) return word;
   const auto found = FindWorkload(session, word);
   if (absl::IsInvalidArgument(found.status())) session.FailWith(found.status());
@@ -206,16 +250,27 @@ std::string NameOrLocalProject(Session& session,
 }
 
 Workload FindApp(Session& session, const std::string& word) {
-  if (!MayBeApp(word)) {
+  return FindApps(session, {word}).front();
+}
+
+std::vector<Workload> FindApps(Session& session,
+                               const std::vector<std::string>& words) {
+  if (!std::ranges::all_of(words, MayBeApp)) {
     session.Fail(
         "this command takes an app or a pod; a job has 'mesos run', "
         "'stop', 'delete' and 'deploy'");
   }
-  const json::Value apps = client::SourceOf(session.Check(
+  const json::Value list = client::SourceOf(session.Check(
       session.AskMarathon<answers::AppList>({.target = kAppsTarget})));
-  const auto found = FindAmong(session, word, ListWorkloads(apps, {}));
-  if (!found.ok()) FailIfReplica(session, word);
-  return session.Check(found);
+  const std::vector<Workload> all = ListWorkloads(list, {});
+  const LazyProject local(session.shell());
+  std::vector<Workload> apps;
+  for (const std::string& word : words) {
+    const auto found = FindAmong(local, word, all);
+    if (!found.ok()) FailIfReplica(session, word);
+    apps.push_back(session.Check(found));
+  }
+  return apps;
 }
 
 Workload FindJob(Session& session, const std::string& word) {
@@ -242,7 +297,7 @@ Workload RunsOf(Session& session, Workload workload) {
 }
 
 std::string JobNameOf(Session& session, const std::string& word) {
-  const std::string id = IdOfService(session.shell(), word);
+  const std::string id = IdOfService(LazyProject(session.shell()), word);
   return id.empty() && MayBeJob(word)
              ? word
              : wire::JobOfService(id.empty() ? word : id);

@@ -19,6 +19,9 @@ namespace quorate::cli::commands {
 // the name and does not answer.
 absl::StatusOr<Workload> FindWorkload(Session& session,
                                       const std::string& word);
+// One for each word, from one request to each framework.
+std::vector<absl::StatusOr<Workload>> FindWorkloads(
+    Session& session, const std::vector<std::string>& words);
 
 // The id of the Compose service that `word` names, or else `word`. Fails if it
 // also names another app or a job.
@@ -40,6 +43,9 @@ std::string NameOrLocalProject(Session& session,
 
 // These fail unless there is such an app or pod, or such a job.
 Workload FindApp(Session& session, const std::string& word);
+// One for each word.
+std::vector<Workload> FindApps(Session& session,
+                               const std::vector<std::string>& words);
 Workload FindJob(Session& session, const std::string& word);
 // The job of a scheduled service, once it is deployed; otherwise `workload`.
 Workload RunsOf(Session& session, Workload workload);

@@ -108,8 +108,10 @@ bool Services::Includes(const TaskSummary& task) const {
 Services FindServices(Session& session, const std::vector<std::string>& words) {
   Services all;
   std::vector<Replica> replicas;
-  for (const std::string& word : words) {
-    if (const auto found = FindWorkload(session, word); found.ok()) {
+  const auto workloads = FindWorkloads(session, words);
+  for (size_t i = 0; i < words.size(); ++i) {
+    const std::string& word = words[i];
+    if (const auto& found = workloads[i]; found.ok()) {
       all.names.push_back(RunsOf(session, *found).FullName());
     } else if (const auto replica = FindReplica(session, word)) {
       replicas.push_back(*replica);

@@ -64,8 +64,7 @@ std::optional<std::vector<std::string>> EditedFiles(
 std::vector<Workload> FindServiceSet(Session& session,
                                      const std::vector<std::string>& words) {
   std::vector<Workload> services;
-  for (const std::string& word : words) {
-    Workload app = FindApp(session, word);
+  for (Workload& app : FindApps(session, words)) {
     if (std::ranges::count(services, app.id, &Workload::id) > 0)
       session.Fail(
           Printable(app.id + " is named twice; name each service once"));
