@@ -5,9 +5,10 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <map>
+#include <ranges>
 #include <set>
 #include <tuple>
+#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "io/status_macros.h"
@@ -43,7 +44,7 @@ absl::StatusOr<std::vector<ProcessStat>> TreeAmong(
       return stat.status();
     }
   }
-  return ProcessTreeOf(record, stats);
+  return ProcessIndex(std::move(stats)).TreeOf(record);
 }
 
 // The pid of a thread can be read in /proc too, but is not listed there.
@@ -51,39 +52,44 @@ bool IsProcess(pid_t pid) {
   return syscall(SYS_tgkill, pid, pid, 0) == 0 || errno == EPERM;
 }
 
-bool IsInGroupOf(const ContainerRecord& record, const ProcessStat& stat) {
-  if (stat.start_time < record.start_time) return false;
-  if (record.nested) return stat.group == record.pid;
-  return stat.session == record.pid &&
-         AutogroupOf(stat.pid) == record.autogroup;
-}
-
 }  // namespace
 
-std::vector<ProcessStat> ProcessTreeOf(const ContainerRecord& record,
-                                       const std::vector<ProcessStat>& all) {
-  std::multimap<pid_t, const ProcessStat*> children;
+ProcessIndex::ProcessIndex(std::vector<ProcessStat> all)
+    : all_(std::move(all)) {
+  for (size_t i = 0; i < all_.size(); ++i) {
+    const ProcessStat& stat = all_[i];
+    if (stat.zombie() && stat.threads <= 1) continue;
+    by_parent_.emplace(stat.parent, i);
+    by_group_.emplace(stat.group, i);
+    by_session_.emplace(stat.session, i);
+  }
+}
+
+std::vector<ProcessStat> ProcessIndex::TreeOf(
+    const ContainerRecord& record) const {
+  const auto find = [](const Index& index, pid_t key) {
+    const auto [begin, end] = index.equal_range(key);
+    return std::ranges::subrange(begin, end);
+  };
   std::vector<ProcessStat> tree;
   std::set<pid_t> seen;
-  for (const ProcessStat& stat : all) {
-    if (stat.zombie() && stat.threads <= 1) continue;
-    children.emplace(stat.parent, &stat);
-    if (!IsInGroupOf(record, stat)) continue;
-    tree.push_back(stat);
-    seen.insert(stat.pid);
+  const auto add = [&](size_t at) {
+    if (seen.insert(all_[at].pid).second) tree.push_back(all_[at]);
+  };
+  for (const auto& [key, at] :
+       find(record.nested ? by_group_ : by_session_, record.pid)) {
+    if (all_[at].start_time >= record.start_time &&
+        (record.nested || AutogroupOf(all_[at].pid) == record.autogroup))
+      add(at);
   }
-  for (size_t i = 0; i < tree.size(); ++i) {
-    const auto [begin, end] = children.equal_range(tree[i].pid);
-    for (auto it = begin; it != end; ++it) {
-      if (seen.insert(it->second->pid).second) tree.push_back(*it->second);
-    }
-    if (!record.runtime || tree[i].pid != record.main_pid) continue;
+  // The tree grows meanwhile.
+  for (size_t done = 0; done < tree.size();) {
+    const pid_t pid = tree[done++].pid;
+    for (const auto& [key, at] : find(by_parent_, pid)) add(at);
+    if (!record.runtime || pid != record.main_pid) continue;
     // The orphans of a check pass to the pid 1 of the container that it has
     // entered, but stay in the check's session.
-    for (const auto& [parent, stat] : children) {
-      if (stat->session == record.main_pid && seen.insert(stat->pid).second)
-        tree.push_back(*stat);
-    }
+    for (const auto& [key, at] : find(by_session_, pid)) add(at);
   }
   std::sort(tree.begin(), tree.end(), [](const auto& a, const auto& b) {
     return std::tie(a.start_time, a.pid) < std::tie(b.start_time, b.pid);
@@ -106,13 +112,14 @@ absl::StatusOr<std::vector<ProcessStat>> SharedScan::TreeOf(
   if (last_pid_ == 0 || latest < last_pid_ ||
       latest - last_pid_ > kMaxPidsSinceScan ||
       loop_->Now() - scanned_at_ > kMaxScanAge) {
-    ASSIGN_OR_RETURN(processes_, AllProcesses());
+    ASSIGN_OR_RETURN(std::vector<ProcessStat> all, AllProcesses());
+    processes_ = ProcessIndex(std::move(all));
     scanned_at_ = loop_->Now();
     last_pid_ = latest;
-    return ProcessTreeOf(record, processes_);
+    return processes_.TreeOf(record);
   }
   std::vector<pid_t> candidates;
-  for (const ProcessStat& stat : ProcessTreeOf(record, processes_))
+  for (const ProcessStat& stat : processes_.TreeOf(record))
     candidates.push_back(stat.pid);
   for (pid_t pid = last_pid_ + 1; pid <= latest; ++pid) {
     if (IsProcess(pid)) candidates.push_back(pid);
@@ -147,8 +154,8 @@ absl::Status SignalMembers(const ContainerRecord& record,
 
 pid_t FindMainPid(const ContainerRecord& record) {
   if (record.main_pid > 0) return record.main_pid;
-  const auto all = AllProcesses().value_or(std::vector<ProcessStat>());
-  for (const ProcessStat& stat : ProcessTreeOf(record, all)) {
+  const ProcessIndex all(AllProcesses().value_or(std::vector<ProcessStat>()));
+  for (const ProcessStat& stat : all.TreeOf(record)) {
     if (stat.parent == record.pid) return stat.pid;
   }
   return 0;

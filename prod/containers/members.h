@@ -3,6 +3,7 @@
 #ifndef QUORATE_PROD_CONTAINERS_MEMBERS_H_
 #define QUORATE_PROD_CONTAINERS_MEMBERS_H_
 
+#include <map>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -14,11 +15,23 @@
 
 namespace quorate::prod {
 
-// Returns the live processes of `all` that are in the leader's session (its
-// process group, for a nested container) or descend from the leader, oldest
-// first.
-std::vector<ProcessStat> ProcessTreeOf(const ContainerRecord& record,
-                                       const std::vector<ProcessStat>& all);
+// Live processes, indexed so that a tree costs only as much as its size.
+class ProcessIndex {
+ public:
+  explicit ProcessIndex(std::vector<ProcessStat> all = {});
+
+  // Returns those that are in the leader's session (its process group, for a
+  // nested container) or descend from the leader, oldest first.
+  std::vector<ProcessStat> TreeOf(const ContainerRecord& record) const;
+
+ private:
+  using Index = std::multimap<pid_t, size_t>;  // Its values are in `all_`.
+
+  std::vector<ProcessStat> all_;
+  Index by_parent_;
+  Index by_group_;
+  Index by_session_;
+};
 
 // Finds the processes of containers without a cgroup. Reading all of /proc for
 // each container would take quadratic time, so a scan serves them all for a
@@ -27,8 +40,8 @@ class SharedScan {
  public:
   explicit SharedScan(EventLoop* loop) : loop_(loop) {}
 
-  // As ProcessTreeOf, with current values. It may omit a process that was just
-  // being forked or orphaned during the scan.
+  // As in ProcessIndex, with current values. It may omit a process that was
+  // just being forked or orphaned during the scan.
   absl::StatusOr<std::vector<ProcessStat>> TreeOf(
       const ContainerRecord& record);
   // Makes the next call scan again.
@@ -36,7 +49,7 @@ class SharedScan {
 
  private:
   EventLoop* const loop_;
-  std::vector<ProcessStat> processes_;
+  ProcessIndex processes_;
   io::Instant scanned_at_;
   pid_t last_pid_ = 0;  // The latest pid before the scan; 0 if there is none.
 };
