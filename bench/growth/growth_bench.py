@@ -38,7 +38,7 @@ class Row:
     usual: Sample
     large: Sample
     is_constant: bool = False
-    rewriter: str = ""
+    rewriters: tuple[str, ...] = ()
 
     def usages(self, program: str) -> tuple[Usage, Usage]:
         return self.usual.programs[program], self.large.programs[program]
@@ -48,15 +48,15 @@ class Row:
                         for each in self.usages(program))
         return large / usual
 
-    def ratio(self, without: str = "") -> float:
+    def ratio(self, without: tuple[str, ...] = ()) -> float:
         usual, large = (max(each.registry_requests, FLOOR_REQUESTS)
                         for each in (self.usual, self.large))
         return max([large / usual, *map(
-            self.cpu_ratio, self.usual.programs.keys() - {without})])
+            self.cpu_ratio, self.usual.programs.keys() - set(without))])
 
     def grows_too_fast(self) -> bool:
         limit = MAX_CONSTANT_RATIO if self.is_constant else MAX_RATIO
-        return (self.ratio(without=self.rewriter) > limit
+        return (self.ratio(without=self.rewriters) > limit
                 or self.ratio() > MAX_REWRITING_RATIO)
 
     def lines(self) -> list[list[str]]:
@@ -213,7 +213,7 @@ def main() -> None:
                         (suite.usual_size, FACTOR * suite.usual_size))
         failures += usual.failures + large.failures
         rows += [Row(step.name, suite.usual_size, usual.samples[step.name],
-                     large.samples[step.name], step.is_constant, step.rewriter)
+                     large.samples[step.name], step.is_constant, step.rewriters)
                  for step in steps
                  if step.name in usual.samples.keys() & large.samples.keys()]
     shutil.rmtree(programs if failures else scratch)

@@ -91,9 +91,9 @@ class ReportTest(unittest.TestCase):
     def test_the_limit_follows_the_job(self) -> None:
         self.assertEqual(growth_bench.faults([
             dataclasses.replace(row("a", 1, 3), is_constant=True),
-            dataclasses.replace(row("b", 1, 20), rewriter="master"),
-            dataclasses.replace(row("c", 1, 20), rewriter="chronos"),
-            dataclasses.replace(row("d", 1, 40), rewriter="master"),
+            dataclasses.replace(row("b", 1, 20), rewriters=("master",)),
+            dataclasses.replace(row("c", 1, 20), rewriters=("chronos",)),
+            dataclasses.replace(row("d", 1, 40), rewriters=("master",)),
         ]), ["a grows 3-fold", "c grows 20-fold", "d grows 40-fold"])
 
     def test_the_worst_row_is_first(self) -> None:

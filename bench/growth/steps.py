@@ -21,7 +21,7 @@ class Step:
     changes: bool = True  # If it does, the later steps depend on it.
     settles: bool = True  # False for a change whose deployment does not end.
     is_constant: bool = False  # The same work at each size, among more things.
-    rewriter: str = ""  # See `rewriting`.
+    rewriters: tuple[str, ...] = ()  # See `rewriting`.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -42,10 +42,11 @@ def constant(*steps: Step) -> list[Step]:
     return [dataclasses.replace(step, is_constant=True) for step in steps]
 
 
-def rewriting(program: str, *steps: Step) -> list[Step]:
-    """Series of changes, during which `program` must again and again write one
+def rewriting(programs: str, *steps: Step) -> list[Step]:
+    """Series of changes, during which `programs` must again and again write one
     document that names all things. That job grows with their square."""
-    return [dataclasses.replace(step, rewriter=program) for step in steps]
+    return [dataclasses.replace(step, rewriters=tuple(programs.split()))
+            for step in steps]
 
 
 def covering(step: Step, *operations: str) -> Step:

@@ -91,6 +91,7 @@ def _services(operations: list[str]) -> Suite:
         _switch("stop", "stop shop"),
         _switch("start", "start shop"),
         prepare(name_all),
+        *views("logs $all"),
         _switch("restart-services", "restart $all"),
         _switch("keep-stopped", "stop --keep-stopped $all"),
         _switch("start-services", "start $all"),
@@ -410,12 +411,15 @@ def _teams() -> Suite:
 
     team, user = "/ui/teams/t$i", "/ui/users/u$i"
     weights = [{"role": "t$i", "weight": 2}]
+    # All users and teams are one record, which each server stores.
+    servers = "master agents marathon chronos"
     return Suite("teams", 20, [
-        call("master POST /ui/teams/*", team, {}),
-        call("master PUT /ui/teams/*", team, {"groups+": ["/more$i"]}),
-        call("master POST /ui/users/*", user,
-             {"generate_password": True, "teams": {"t$i": "deploy"}}),
-        call("master PUT /ui/users/*", user, {"teams": {"t$i": "read"}}),
+        *rewriting(
+            servers, call("master POST /ui/teams/*", team, {}),
+            call("master PUT /ui/teams/*", team, {"groups+": ["/more$i"]}),
+            call("master POST /ui/users/*", user,
+                 {"generate_password": True, "teams": {"t$i": "deploy"}}),
+            call("master PUT /ui/users/*", user, {"teams": {"t$i": "read"}})),
         call("master POST /tokens", body={"principal": "u$i"}),
         call("master PUT /weights", body=weights),
         operator_call("master", "UPDATE_WEIGHTS", {"weight_infos": weights}),
@@ -430,8 +434,8 @@ def _teams() -> Suite:
         call("master DELETE /quota/*", "/quota/q$i"),
         Step("master DELETE /tokens/* for each", revoke,
              ("master DELETE /tokens/*",)),
-        call("master DELETE /ui/users/*", user),
-        call("master DELETE /ui/teams/*", team),
+        *rewriting(servers, call("master DELETE /ui/users/*", user),
+                   call("master DELETE /ui/teams/*", team)),
     ])
 
 
