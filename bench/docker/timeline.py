@@ -6,7 +6,6 @@ line of the host's journal is an instant, on the track of its daemon.
 
 import contextlib
 import json
-import os
 import pathlib
 import re
 import signal
@@ -35,15 +34,13 @@ Step = tuple[str, str, float, float]  # Track, name, start and end.
 
 
 @contextlib.contextmanager
-def _record_processes(host: machine.Machine, file: str) -> Iterator[None]:
-    """Follows the host's processes, this one, and all that they start."""
-    namespace = host.run("stat -Lc %i /proc/1/ns/pid").strip()
-    rows = subprocess.check_output(["ps", "-eo", "pidns=,pid="], text=True)
-    pids = re.findall(rf"^ *{namespace} +(\d+)", rows, re.MULTILINE)
+def _record_processes(file: str) -> Iterator[None]:
+    """Follows the whole machine. With a list of processes, perf would occupy a
+    core as soon as one of them has ended."""
     with subprocess.Popen(
             ["perf", "record", "--quiet", "--event=dummy", "--no-buildid",
-             "--no-bpf-event", "--clockid=realtime", "--output", file, "--pid",
-             ",".join([str(os.getpid()), *pids])]) as perf:
+             "--no-bpf-event", "--clockid=realtime", "--output", file,
+             "--all-cpus"]) as perf:
         try:
             time.sleep(3)
             assert perf.poll() is None, "perf cannot record"
@@ -129,7 +126,7 @@ def measure(output: pathlib.Path) -> None:
         host.run("mesos deploy worker")  # This also pulls the image.
         roll_call(1)
         file = str(site.directory / "perf.data")
-        with _record_processes(host, file):
+        with _record_processes(file):
             paths = [follow("a first deployment", f"{now}; mesos deploy web",
                             answer)]
             time.sleep(11)  # An earlier end would count as a crash loop.
