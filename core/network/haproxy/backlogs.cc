@@ -22,18 +22,25 @@ constexpr size_t kMaxWeightChanges = 32;
 // A server that has been paused needs two looks to be paused again, so it gets
 // requests for a tenth of the time.
 constexpr int kLooksOfPause = 20;
-constexpr uint64_t kMinDrops = 3;
+constexpr int64_t kMinDrops = 3;
 
 }  // namespace
 
 struct Backlogs::Server {
   std::string name;
-  uint64_t connections = 0;
-  uint64_t requests = 0;
-  uint64_t drops = 0;
-  int weight = 0;
+  Counters counters;
+  int64_t weight = 0;
   bool is_up = false;
 };
+
+bool Backlogs::Counters::DropsMost(const Counters& before) const {
+  // A reload resets the counters.
+  if (answers < before.answers || requests < before.requests) return false;
+  const int64_t begun = requests - before.requests;
+  const int64_t drops = begun - (answers - before.answers) -
+                        std::max<int64_t>(open - before.open, 0);
+  return drops >= kMinDrops && 2 * drops > begun;
+}
 
 std::string WeightOption(const Exposure& exposure) {
   return SparesBacklogs(exposure) ? absl::StrCat(" weight ", kUsualWeight) : "";
@@ -56,13 +63,19 @@ void Backlogs::SetConfig(const Config& running) {
 
 std::vector<std::string> Backlogs::NextCommands(absl::string_view info) {
   std::vector<std::string> commands = std::exchange(changes_, {});
-  const std::set<std::string>& asked =
+  // A lowered weight must follow the other servers at once, so those backends
+  // do not wait for their turn.
+  std::set<std::string> asked;
+  if (sparing_.size() <= kMaxBackendsAsked / 2) asked = sparing_;
+  const std::set<std::string>& others =
       absl::StrContains(info, "\nCurrConns: 0\n") ? sparing_ : backends_;
-  for (size_t i = 0; i < std::min(asked.size(), kMaxBackendsAsked); ++i) {
-    const auto next = asked.upper_bound(last_asked_);
-    last_asked_ = next == asked.end() ? *asked.begin() : *next;
-    commands.push_back(absl::StrCat("show stat ", last_asked_, " 4 -1"));
+  while (asked.size() < std::min(others.size(), kMaxBackendsAsked)) {
+    const auto next = others.upper_bound(last_asked_);
+    last_asked_ = next == others.end() ? *others.begin() : *next;
+    asked.insert(last_asked_);
   }
+  for (const std::string& backend : asked)
+    commands.push_back(absl::StrCat("show stat ", backend, " 4 -1"));
   return commands;
 }
 
@@ -78,37 +91,44 @@ void Backlogs::Judge(absl::string_view output) {
 // Returns the servers other than fallbacks, by backend.
 std::map<std::string, Backlogs::Servers> Backlogs::Parse(
     absl::string_view statistics) {
-  enum { kBackend, kName, kOpen = 4, kTotal = 7, kDrops = 14 };
-  enum { kStatus = 17, kWeight, kIsActive };
+  enum { kBackend, kName, kOpen = 4, kTotal = 7, kRefused = 13, kRetries = 15 };
+  enum { kRedispatches = 16, kStatus, kWeight, kIsActive };
+  enum { kFirstAnswers = 39, kLastAnswers = 44, kClientAborts = 49 };
   std::map<std::string, Servers> backends;
   for (const absl::string_view line : absl::StrSplit(statistics, '\n')) {
     const std::vector<absl::string_view> cells = absl::StrSplit(line, ',');
-    Server server;
-    if (cells.size() <= kIsActive || cells[kIsActive] != "1" ||
-        !absl::SimpleAtoi(cells[kOpen], &server.connections) ||
-        !absl::SimpleAtoi(cells[kTotal], &server.requests) ||
-        !absl::SimpleAtoi(cells[kDrops], &server.drops) ||
-        !absl::SimpleAtoi(cells[kWeight], &server.weight))
-      continue;
-    server.name = std::string(cells[kName]);
-    server.is_up = absl::StartsWith(cells[kStatus], "UP");
+    if (cells.size() <= kClientAborts || cells[kIsActive] != "1") continue;
+    // A counter of HTTP is empty in TCP mode.
+    const auto at = [&](int column) {
+      int64_t number = 0;
+      return absl::SimpleAtoi(cells[column], &number) ? number : 0;
+    };
+    Server server = {std::string(cells[kName]),
+                     {},
+                     at(kWeight),
+                     absl::StartsWith(cells[kStatus], "UP")};
+    server.counters.open = at(kOpen);
+    server.counters.requests = at(kTotal) - at(kRefused) - at(kRetries) -
+                               at(kRedispatches) - at(kClientAborts);
+    for (int column = kFirstAnswers; column <= kLastAnswers; ++column)
+      server.counters.answers += at(column);
     backends[std::string(cells[kBackend])].push_back(std::move(server));
   }
   return backends;
 }
 
 void Backlogs::SpareSlow(const std::string& backend, const Servers& servers) {
-  std::vector<uint64_t> counts;
+  std::vector<int64_t> counts;
   for (const Server& server : servers) {
-    if (server.is_up) counts.push_back(server.connections);
+    if (server.is_up) counts.push_back(server.counters.open);
   }
   std::ranges::sort(counts);
   // Of two medians this is the higher one, so at most a minority is spared.
-  const uint64_t median = counts.empty() ? 0 : counts[counts.size() / 2];
+  const int64_t median = counts.empty() ? 0 : counts[counts.size() / 2];
   for (const Server& server : servers) {
     const int weight =
-        server.connections >= 3 * median + 4 ? kSparedWeight : kUsualWeight;
-    if (std::min(weight, server.weight) < kUsualWeight)
+        server.counters.open >= 3 * median + 4 ? kSparedWeight : kUsualWeight;
+    if (std::min<int64_t>(weight, server.weight) < kUsualWeight)
       sparing_.insert(backend);
     if (weight != server.weight)
       SetWeight(backend, server, absl::StrCat(weight));
@@ -121,18 +141,22 @@ void Backlogs::PauseDropping(const std::string& backend,
   const auto before = std::exchange(counters, {});
   int excess = 0;  // Of the dropping servers over the others.
   for (const Server& server : servers) {
-    Counters& now = counters[server.name] = {server.requests, server.drops};
+    Counters& now = counters[server.name] = server.counters;
     if (const auto old = before.find(server.name); old != before.end()) {
-      const auto& [requests, drops, paused_looks] = old->second;
-      const bool drops_most = now.drops >= drops + kMinDrops &&
-                              2 * (now.drops - drops) > now.requests - requests;
-      now.paused_looks =
-          drops_most ? kLooksOfPause : std::max(paused_looks - 1, 0);
+      now.paused_looks = now.DropsMost(old->second)
+                             ? kLooksOfPause
+                             : std::max(old->second.paused_looks - 1, 0);
     }
-    if (server.is_up) excess += now.paused_looks > 0 ? 1 : -1;
+    if (!server.is_up) continue;
+    if (now.paused_looks > 0) {
+      ++excess;
+    } else if (server.weight > 0) {
+      --excess;
+    }
   }
   for (const Server& server : servers) {
-    const bool pauses = excess <= 0 && counters[server.name].paused_looks > 0;
+    const bool pauses =
+        server.is_up && excess <= 0 && counters[server.name].paused_looks > 0;
     if (pauses || server.weight == 0) sparing_.insert(backend);
     // A template may have given the server its own weight.
     if (pauses != (server.weight == 0))

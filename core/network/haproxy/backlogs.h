@@ -50,10 +50,15 @@ class Backlogs {
 
  private:
   struct Server;
-  // HAProxy's counters of one server, at the last look.
+  // HAProxy's counters of one server. Its counter of errors omits the requests
+  // of HTTP/2 and of reused connections, so drops are derived from these.
   struct Counters {
-    uint64_t requests = 0;
-    uint64_t drops = 0;
+    // Whether most requests since `before` have ended without an answer.
+    bool DropsMost(const Counters& before) const;
+
+    int64_t open = 0;
+    int64_t requests = 0;  // Without failed connections and aborting clients.
+    int64_t answers = 0;
     int paused_looks = 0;  // Further looks for which it is paused.
   };
   using Servers = std::vector<Server>;
@@ -66,7 +71,7 @@ class Backlogs {
 
   std::set<std::string> backends_;  // Those that could spare a server.
   std::set<std::string> sparing_;   // Those that do.
-  // For those in HTTP mode, by backend and server.
+  // For those in HTTP mode at the last look, by backend and server.
   std::map<std::string, std::map<std::string, Counters>> counters_;
   std::string last_asked_;
   std::vector<std::string> changes_;

@@ -16,15 +16,18 @@ struct StatRow {
   int weight = 100;
   const char* status = "UP";
   int requests = 0;
-  int drops = 0;
+  int answers = 0;
+  int retries = 0;
 };
 
 std::string StatisticsOf(const std::vector<StatRow>& rows) {
   std::string text = "# pxname,svname,qcur,qmax,scur\n";
   for (size_t i = 0; i < rows.size(); ++i) {
-    absl::StrAppend(&text, "a,s", i, ",0,0,", rows[i].connections, ",,,",
-                    rows[i].requests, ",,,,,,,", rows[i].drops, ",,,",
-                    rows[i].status, ",", rows[i].weight, ",1,0\n");
+    const StatRow& row = rows[i];
+    absl::StrAppend(&text, "a,s", i, ",0,0,", row.connections, ",,,",
+                    row.requests, ",,,,,,,,", row.retries, ",,", row.status,
+                    ",", row.weight, ",1", std::string(21, ','), row.answers,
+                    std::string(10, ','), "\n");
   }
   return text;
 }
@@ -63,7 +66,8 @@ std::string ChangesAfter(Backlogs& backlogs, const std::vector<int>& drops,
                          int first_weight = 1) {
   std::vector<StatRow> rows;
   for (const int count : drops)
-    rows.push_back({0, rows.empty() ? first_weight : 1, "UP", 100, count});
+    rows.push_back(
+        {0, rows.empty() ? first_weight : 1, "UP", 100, 100 - count});
   backlogs.Judge(StatisticsOf(rows));
   std::vector<std::string> commands = backlogs.NextCommands(kBusyInfo);
   commands.pop_back();
@@ -90,6 +94,18 @@ TEST(BacklogsTest, AtMostHalfOfTheServersArePausedForDroppingMostRequests) {
     Backlogs backlogs = BacklogsOfSite();
     EXPECT_EQ(ChangesAfter(backlogs, drops), changes)
         << absl::StrJoin(drops, " ");
+  }
+}
+
+TEST(BacklogsTest, OtherRequestsWithoutAnAnswerAreNoDrops) {
+  const StatRow sound = {0, 1, "UP", 100, 100};
+  for (const StatRow& row :
+       {StatRow{100, 1, "UP", 100, 0}, StatRow{0, 1, "UP", 100, 0, 100},
+        StatRow{0, 1, "no check", 100, 0}}) {
+    Backlogs backlogs = BacklogsOfSite();
+    backlogs.Judge(StatisticsOf({row, sound}));
+    EXPECT_EQ(backlogs.NextCommands(kBusyInfo).size(), 1)
+        << StatisticsOf({row});
   }
 }
 
@@ -124,6 +140,16 @@ TEST(BacklogsTest, ManyBackendsAreAskedInTurn) {
       asked.insert(command);
     EXPECT_EQ(asked.size(), count);
   }
+}
+
+TEST(BacklogsTest, ABackendWithALoweredWeightIsAlwaysAsked) {
+  Config config = {{"a", ProxyOfThree("")}};
+  for (int i = 0; i < 99; ++i) config[absl::StrCat(i)] = ProxyOfThree("");
+  Backlogs backlogs;
+  backlogs.SetConfig(config);
+  backlogs.Judge(StatisticsOf({{50, 1}, {0}, {0}}));
+  for (int look = 0; look < 3; ++look)
+    EXPECT_EQ(backlogs.NextCommands(kBusyInfo).back(), "show stat a 4 -1");
 }
 
 }  // namespace

@@ -30,9 +30,21 @@ class CapacityTest(BridgeTest):
         name = uuid.uuid4().hex
         client = self.enterContext(socket.create_connection((HOST, port)))
         client.sendall(f"GET /work/{name} HTTP/1.0\r\n\r\n".encode())
+        return client, self.await_arrival(name)
+
+    def start_work_over_http2(self, port):
+        """Returns the port of the instance that got the request."""
+        name = uuid.uuid4().hex
+        client = self.enterContext(subprocess.Popen(
+            ["curl", "-s", "-o/dev/null", "--noproxy", "*",
+             "--http2-prior-knowledge", f"http://{HOST}:{port}/work/{name}"]))
+        self.addCleanup(client.kill)
+        return self.await_arrival(name)
+
+    def await_arrival(self, name):
         await_true("the request arrives",
                    lambda: any(self.folder.glob(name + ".*")))
-        return client, int(next(self.folder.glob(name + ".*")).suffix[1:])
+        return int(next(self.folder.glob(name + ".*")).suffix[1:])
 
     def test_an_upload_over_http2_gets_a_wide_window(self):
         context = ssl.create_default_context(cafile=self.certificate)
@@ -98,8 +110,9 @@ class CapacityTest(BridgeTest):
         (self.folder / f"drop.{dropping}").touch()
         for port in busy:
             (self.folder / f"hang.{port}").touch()
+        # HAProxy counts no error for a dropped request of HTTP/2.
         await_true("the busy instances get the requests", lambda: all(
-            self.start_work(service)[1] != dropping for _ in range(6)))
+            self.start_work_over_http2(service) != dropping for _ in range(6)))
         for port in busy:
             (self.folder / f"hang.{port}").unlink()
         await_true("it is tried again",

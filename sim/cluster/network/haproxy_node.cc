@@ -335,15 +335,16 @@ std::string HaproxyNode::Weigh(absl::string_view command) {
   }
   std::string rows;
   for (const auto& [name, server] : backend.servers) {
-    auto& [requests, drops] = backend.counters[name];
+    auto& [requests, answers] = backend.counters[name];
     if (backend.weights.at(name) > 0) {
       requests += 10;
-      if (drops_requests && drops_requests(server)) drops += 10;
+      if (!drops_requests || !drops_requests(server)) answers += 10;
     }
     absl::StrAppend(&rows, words[2], ",", name, ",,,", connections_of(server),
-                    ",,,", requests, ",,,,,,,", drops, ",,,",
+                    ",,,", requests, std::string(10, ','),
                     backend.enabled.contains(name) ? "UP," : "MAINT,",
-                    backend.weights.at(name), ",1\n");
+                    backend.weights.at(name), ",1", std::string(21, ','),
+                    answers, std::string(10, ','), "\n");
   }
   return rows;
 }

@@ -73,7 +73,7 @@ class HaproxyNode final : public Node {
     std::map<std::string, io::Endpoint> servers;  // By name.
     std::set<std::string> enabled;
     std::map<std::string, int> weights;
-    // The requests of each server, and those that it has dropped.
+    // The requests of each server, and those that it has answered.
     std::map<std::string, std::pair<int, int>> counters;
   };
 
