@@ -162,7 +162,8 @@ http::Response StopProject(const Call& call) {
 http::Response KeepStopped(const Call& call) {
   // A body without a list must not stop the whole project.
   const bool is_separate =
-      call.query.Last("service").has_value() || !call.request.body.empty();
+      call.query.Last("service").has_value() ||
+      (!call.request.body.empty() && call.request.body != "{}");
   const absl::StatusOr<Catalog::Specs> services =
       is_separate ? NamedServices(call) : AllServices(call);
   if (!services.ok()) return ErrorResponse(services.status());
