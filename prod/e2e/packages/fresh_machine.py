@@ -8,8 +8,9 @@
 then `mesos-local` as an ordinary user. `clone` clones the committed state of
 this repository and runs `./dev up`; unless --cold is given, its build reads
 this user's Bazel disk cache. Both then deploy the manual's web.json and
-request it through HAProxy. `readme` runs the README's two commands without a
-cache, on this machine's default ports. All need root and the network.
+request it through HAProxy. `readme` times the README's commands in their order,
+from an empty cache and on this machine's default ports. All need root and the
+network.
 
 Incremental builds leave gaps in that cache, because they skip files whose
 declared inputs changed but whose included headers did not. To fill the gaps,
@@ -30,6 +31,10 @@ deb http://deb.debian.org/debian bookworm main
 deb http://deb.debian.org/debian bookworm-updates main
 deb http://deb.debian.org/debian-security bookworm-security main
 """
+README_COMMANDS = (
+    "sim --scenario=SplitBrain.MinorityLeaderStepsDown --seed=1", "test",
+    "up --demo --dns-forwarders=none", "down --wipe", "build",
+    "sim --scenario=Members.ThreeBecomeFive", "fuzz log")
 
 
 def _show(host: machine.Machine, script: str) -> None:
@@ -119,8 +124,8 @@ def main() -> None:
             _from_packages(host, options.directory)
         elif options.way == "readme":
             clone(host, pathlib.Path.cwd(), cold=True)
-            _show(host, "cd quorate; ./dev up --demo --dns-forwarders=none; "
-                  "./dev test; ./dev down --wipe")
+            for command in README_COMMANDS:
+                _show(host, "cd quorate; time ./dev " + command)
         else:
             _from_clone(host, options.cold)
     print("Passed.")
