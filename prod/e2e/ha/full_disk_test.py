@@ -52,7 +52,8 @@ class FullDiskTest(unittest.TestCase):
 
     def put_app(self) -> http_client.Response:
         return http_client.request(
-            (HOST, self.layout.marathon_port), "PUT", "/v2/apps/idle?force=true",
+            (HOST, self.layout.marathon_port), "PUT",
+            "/v2/apps/idle?force=true",
             {"cmd": "sleep 600 #" + os.urandom(30_000).hex(), "instances": 0})
 
     def put_job(self) -> http_client.Response:

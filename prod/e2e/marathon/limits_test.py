@@ -403,10 +403,10 @@ class LimitsTest(MarathonTest):
         def make(pairs: int) -> Json:
             labels = {}
             for port, first in enumerate(range(0, pairs, 2500)):
-                is_whole = pairs - first >= 2500
-                labels[f"HAPROXY_{port}_VHOST"] = hosts if is_whole else "a.test"
+                is_full = pairs - first >= 2500
+                labels[f"HAPROXY_{port}_VHOST"] = hosts if is_full else "a.test"
                 labels[f"HAPROXY_{port}_PATH"] = ",".join(
-                    named(f"/{port}/", 50 if is_whole else pairs - first))
+                    named(f"/{port}/", 50 if is_full else pairs - first))
             return self.project(expose=[80, 81, 82], labels=labels)
 
         self.check(5000, make, "may have 5,000")
