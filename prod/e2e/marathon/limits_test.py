@@ -387,6 +387,15 @@ class LimitsTest(MarathonTest):
         self.check(63, lambda parts: self.project(
             labels=dict.fromkeys(named("l", parts), "$PART")), "2 MiB")
 
+    def test_the_size_of_all_apps(self) -> None:
+        # JSON doubles each quote, so an app has 1.75 MiB from half as much.
+        # The app that passes the limit is the last one to be accepted.
+        self.write(".env", "PART='" + '"' * (32 << 10) + "'")
+        first = self.service(labels=dict.fromkeys(named("l", 28), "$PART"))
+        self.check(19, lambda count: {"services": {"first": first, **{
+            name: {"extends": "first"} for name in named("s", count - 1)}}},
+            "apps exceed 32 MiB")
+
     def test_the_variables_of_a_followed_repository(self) -> None:
         def follow(size: int, status: int) -> str:
             return self.call("PUT", "/v2/quorate/sources/pasted", {
