@@ -1,4 +1,4 @@
-"""The promises of the operational guide, on real processes.
+"""The behavior that Mesos' operators rely on, on real processes.
 
 One cluster (three masters, two agents) serves all tests, each of which leaves
 it whole; once with ZooKeeper to elect the leader, and once without.

@@ -1,4 +1,4 @@
-"""More and fewer masters as the guide has it, by --quorum alone, under load.
+"""Masters are added and removed as in Mesos, by --quorum alone, under load.
 
 Nobody changes the members by hand: the masters wait until all of them have
 declared the same --quorum for some seconds.

@@ -1,6 +1,4 @@
-"""The operator changes the masters of a cluster under load, as the guide tells:
-more and fewer of them, others in place of dead ones.
-"""
+"""The operator adds, removes and replaces masters of a cluster under load."""
 import unittest
 
 from prod.e2e.harness.cluster_under_load import HighAvailabilityTest, begin

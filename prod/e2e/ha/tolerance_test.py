@@ -1,4 +1,4 @@
-"""How many masters may fail: as many as the guide says, and not one more."""
+"""A cluster survives the failure of a minority of its masters, and no more."""
 import time
 import unittest
 
