@@ -262,8 +262,8 @@ class LogNode {
     // together share a position.
     virtual void OnCommitted(uint64_t position, absl::string_view payload) = 0;
     // The entries below `base` were truncated before this node received them.
-    // The listener must discard its state and rebuild it from the entries that
-    // follow; the snapshot that the truncation relied on is at or above `base`.
+    // The listener must rebuild its state from the entries that follow; the
+    // snapshot that the truncation relied on is at or above `base`.
     virtual void OnBase(uint64_t /*base*/) {}
     // This node has lost leadership: another replica took over, or no quorum is
     // reachable. Pending appends have already failed with Aborted. Elect may be

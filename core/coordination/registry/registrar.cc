@@ -409,8 +409,9 @@ void Registrar::OnVoting(bool voting) {
   if (on_vote_) on_vote_(voting);
 }
 
+// The old state stays until the snapshot replaces it. An empty one would make a
+// standby refuse valid tokens, and forget its users and hosts.
 void Registrar::OnBase(uint64_t) {
-  state_ = RegistryState();
   assembly_.Drop();
   founded_ = false;
   snapshot_bytes_ = 0;

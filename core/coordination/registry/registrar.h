@@ -260,6 +260,8 @@ class Registrar final : public log::LogNode::Listener {
 
   // The result of all committed operations. A standby's trails the leader's.
   const RegistryState& state() const { return state_; }
+  // True if state() lacks entries that were truncated from the log.
+  bool awaits_snapshot() const { return founded_ == false; }
   // `on_change` runs whenever state() may have changed, also on a standby. It
   // must not call the registrar.
   void WatchState(std::function<void()> on_change) {

@@ -25,7 +25,7 @@ void RegistryTokens::FollowAfter(io::Duration delay) {
 
 // A master that is still reading the log may not have reached a revocation.
 bool RegistryTokens::FollowLeader() {
-  if (!leadership_.leader ||
+  if (registrar_.awaits_snapshot() || !leadership_.leader ||
       leadership_.leader->id() != leadership_.log_leader_id) {
     return false;
   }

@@ -208,7 +208,7 @@ TEST_F(SnapshotTest, TheNextOneTruncatesIfItCouldNot) {
   EXPECT_GT(LogOf(1).base, 0u);
 }
 
-TEST_F(SnapshotTest, ABaseDropsWhatWasKnown) {
+TEST_F(SnapshotTest, AfterABaseTheOldStateStaysUntilOneIsWhole) {
   Unwatch(0);
   world_.RunFor(seconds(5));
   RegistryState state;
@@ -220,11 +220,12 @@ TEST_F(SnapshotTest, ABaseDropsWhatWasKnown) {
   Commit(0, 11, parts[0]);
   EXPECT_EQ(IdsOf(0), "a ");
   RunOn(0, [](Registrar& registrar) { registrar.OnBase(20); });
-  EXPECT_EQ(IdsOf(0), "");
   Commit(0, 20, parts[1]);
-  EXPECT_EQ(IdsOf(0), "");
   Commit(0, 21, parts[0]);
+  EXPECT_EQ(IdsOf(0), "a ");
+  EXPECT_TRUE(member(0).registrar().awaits_snapshot());
   Commit(0, 22, parts[1]);
+  EXPECT_FALSE(member(0).registrar().awaits_snapshot());
   EXPECT_EQ(IdsOf(0), "x y ");
   Commit(0, 23, AdmitAgent("b"));
   EXPECT_EQ(IdsOf(0), "b x y ");
