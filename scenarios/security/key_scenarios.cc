@@ -458,7 +458,8 @@ void RecoverInPartition(sim::World& world, JoinedCluster& c,
   for (const auto& host : c.hosts()) {
     if (host.get() != &survivor) Separate(c, *host, survivor);
   }
-  RecoverOn(c, survivor, /*may_force=*/true);
+  if (!RecoverOn(c, survivor, /*may_force=*/true))
+    return c.network().ClearAllFaults();
   EXPECT_SOON(HostLeads(&survivor) && old_side_leads(), 3min);
   c.network().ClearFaults(agent.ip(), survivor.ip());
   c.network().ClearFaults(survivor.ip(), agent.ip());
@@ -471,16 +472,20 @@ void RecoverInPartition(sim::World& world, JoinedCluster& c,
   c.network().ClearAllFaults();
 }
 
-void RecoverOn(JoinedCluster& c, JoinedHost& host, bool may_force) {
+bool RecoverOn(JoinedCluster& c, JoinedHost& host, bool may_force) {
+  bool lacks_state = false;
   c.Repeat("mesos recover on " + host.name(), [&] {
     CommandExit exit = c.Attempt(host, "recover");
     if (absl::StrContains(exit.output, "add --yes") &&
         (may_force || !absl::StrContains(exit.output, "are given up")))
       exit = c.Attempt(host, "recover --yes");
+    lacks_state = absl::StrContains(exit.output, "lacks the snapshot");
+    if (lacks_state) return absl::OkStatus();
     // Hosts that are cut off from this one are no reason to repeat it.
     return absl::StrContains(exit.output, " is a master.") ? absl::OkStatus()
                                                            : exit.status;
   });
+  return !lacks_state;
 }
 
 }  // namespace quorate::scenarios

@@ -23,8 +23,9 @@ void ExpectKeysReplaced(sim::World& world, sim::JoinedCluster& c,
 
 // Returns the generation of the host's master, or "" if that does not answer.
 std::string GenerationOn(sim::JoinedHost& host);
-// Runs `mesos recover` until it succeeds.
-void RecoverOn(sim::JoinedCluster& c, sim::JoinedHost& host, bool may_force);
+// Runs `mesos recover` until it succeeds. Returns false if it refuses a host
+// that was cut off while it caught up, and so has nothing to recover from.
+bool RecoverOn(sim::JoinedCluster& c, sim::JoinedHost& host, bool may_force);
 
 // Cuts `survivor` off from the other masters, and recovers there while those
 // run. It needs three masters and the host `agent`, which prevents the recovery

@@ -121,6 +121,29 @@ uint64_t WholeUpto(const log::ReplicaState& state) {
   return upto;
 }
 
+// A replica that lags behind a truncation drops its entries before it fetches
+// the snapshot that replaces them. That snapshot precedes the truncation's own
+// entry, so it is whole in a replica that has every entry up to that one.
+absl::Status CheckHasSnapshot(Storage& storage, const log::ReplicaState& state,
+                              absl::string_view remedy) {
+  if (state.base == 0) return absl::OkStatus();
+  uint64_t at = state.base;
+  while (at < state.settled) {
+    ASSIGN_OR_RETURN(auto read, storage.Read(at, state.settled, kReadBytes));
+    for (const log::Entry& entry : read.entries) {
+      if (log::FreesSpace(*entry)) return absl::OkStatus();
+    }
+    at += read.entries.size() + (read.damaged ? 1 : 0);
+  }
+  for (; state.slots.contains(at) && state.slots.at(at).entry; ++at) {
+    if (log::FreesSpace(*state.slots.at(at).entry)) return absl::OkStatus();
+  }
+  return absl::DataLossError(absl::StrCat(
+      "the replica was catching up, and lacks the snapshot of the positions "
+      "below ",
+      state.base, "; ", remedy));
+}
+
 log::Entry ConfigEntry(const log::Config& config) {
   auto entry = std::make_shared<log::EntryProto>();
   entry->set_type(log::CONFIG);
@@ -519,6 +542,8 @@ absl::StatusOr<BackedUp> Backup(io::Disk& disk, const std::string& directory,
         "the record of position ", state.holes.begin()->first,
         " is damaged; start the replica, let it repair itself, and try again"));
   }
+  RETURN_IF_ERROR(CheckHasSnapshot(*storage, state,
+                                   "start it, let it catch up, and try again"));
   BackedUp backed_up;
   log::BackupHeader& header = backed_up.header;
   header.set_cluster_id(identity.cluster_id());
@@ -570,6 +595,8 @@ absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory,
         absl::StrCat("the record of position ", state.holes.begin()->first,
                      " is damaged: use another survivor, or restore a backup"));
   }
+  RETURN_IF_ERROR(CheckHasSnapshot(
+      *storage, state, "use another survivor, or restore a backup"));
   const bool interrupted = unfinished.has_vouched();
   Forced forced;
   forced.member_id = identity.member_id();

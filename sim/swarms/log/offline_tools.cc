@@ -186,28 +186,44 @@ class OfflineTools {
            summary->identity.generation() != old_.generation();
   }
 
+  // The entries from the base up to the first gap, learned or accepted.
+  std::map<uint64_t, log::Entry> Unbroken() const {
+    std::map<uint64_t, log::Entry> entries;
+    for (uint64_t at = model_.base.acknowledged;; ++at) {
+      const auto vote = model_.held.find(at);
+      const log::Entry entry = model_.learned.contains(at)
+                                   ? model_.chosen.at(at)
+                               : vote != model_.held.end() ? vote->second.entry
+                                                           : nullptr;
+      if (entry == nullptr) return entries;
+      entries[at] = entry;
+    }
+  }
+
+  // A truncated replica has its snapshot if it has the truncation's entry.
+  bool LacksData() const {
+    return Count("damaged") > 0 ||
+           (model_.base.acknowledged > 0 &&
+            std::ranges::none_of(Unbroken(), [](const auto& it) {
+              return it.second->type() == log::TRUNCATE;
+            }));
+  }
+
   void Force() {
     const auto force = [this] {
       return log_tool::Force(disk_.io(), options_.directory, floor_);
     };
-    if (Count("damaged") > 0) {
-      Expect(force().status(), Code::kDataLoss, "forcing a damaged replica");
+    if (LacksData()) {
+      Expect(force().status(), Code::kDataLoss, "forcing a partial replica");
       return;
     }
     Expect(log_tool::Force(disk_.io(), options_.directory,
                            {.after = std::numeric_limits<uint32_t>::max()})
                .status(),
            Code::kInvalidArgument, "a force beyond the last generation");
-    Listing entries = Expected(0, model_.settled);
-    for (uint64_t at = model_.settled;; ++at) {
-      const auto vote = model_.held.find(at);
-      const log::Entry entry = model_.learned.contains(at)
-                                   ? model_.chosen.at(at)
-                               : vote != model_.held.end() ? vote->second.entry
-                                                           : nullptr;
-      if (entry == nullptr) break;
+    Listing entries;
+    for (const auto& [at, entry] : Unbroken())
       entries[at] = LearnedText(*entry);
-    }
     absl::StatusOr<log_tool::Forced> report;
     do {
       report = Interrupt(force);
@@ -227,7 +243,7 @@ class OfflineTools {
                               kOfflineBackupFile);
     };
     const auto backup = back_up();
-    const Code code = Count("damaged") > 0 ? Code::kDataLoss : Code::kOk;
+    const Code code = LacksData() ? Code::kDataLoss : Code::kOk;
     if (!Expect(backup.status(), code, "a backup") || !backup.ok()) return;
     const Listing all = Expected(0, kNoEnd);
     Require(backup->header.generation() == old_.generation() &&
