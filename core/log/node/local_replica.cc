@@ -258,7 +258,7 @@ void LocalReplica::OnWrite(const MemberId& from, Write* write, bool is_alone,
 bool LocalReplica::AppendsOnFullDisk() const {
   return options_.appends_on_full_disk && persistence_.disk_full() &&
          persistence_.free_bytes() >
-             acceptor_->pending_bytes() + 2 * MaxBytesOnReserve(options_) &&
+             acceptor_->pending_bytes() + LeastUsableReserve(options_) &&
          acceptor_->learned_upto() > last_unfit_;
 }
 

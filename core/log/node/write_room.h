@@ -28,11 +28,17 @@ struct WriteRoom {
 // `status` is that of the leader at `address`.
 WriteRoom WriteRoomOf(const LogStatus& status, const std::string& address);
 
-// The bytes that a leader may append at a time to a reserve. An entry that does
-// not fit cannot be taken back, so a member reports its reserve as used up
-// while twice as much is left: its report may be one entry old.
+// The bytes that a leader may append at a time to a reserve.
 inline uint64_t MaxBytesOnReserve(const LogOptions& options) {
   return options.segment_bytes / 32;
+}
+
+// An entry that does not fit cannot be taken back, so a member reports its
+// reserve as used up while this much is left: its report may be one entry old.
+// However small that entry is, it can cost four writes of two blocks each.
+inline uint64_t LeastUsableReserve(const LogOptions& options) {
+  constexpr uint64_t kWritesOfEntryBytes = 32 << 10;
+  return 2 * MaxBytesOnReserve(options) + kWritesOfEntryBytes;
 }
 
 }  // namespace quorate::log
