@@ -348,8 +348,11 @@ class LaunchSwarm {
     world_.RunFor(1min + kCollectionDelay + 25s);
     for (const char* name :
          {"images", "layers", "blobs/sha256", "staging", "trash"}) {
-      if (!host_.List(absl::StrCat("/work/provisioner/store/", name)).empty())
-        world_.Fail(absl::StrCat("the image store keeps files in ", name));
+      const std::string files =
+          host_.List(absl::StrCat("/work/provisioner/store/", name));
+      if (files.empty()) continue;
+      world_.Fail(
+          absl::StrCat("the image store keeps files in ", name, ": ", files));
     }
     const std::string parent =
         "/work/slaves/master-S0/frameworks/framework-1/executors/";

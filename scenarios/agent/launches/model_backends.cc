@@ -150,10 +150,13 @@ class ModelImages final : public io::Images, private RecordingBackend {
     const std::string path =
         path_of(ReadJson(path_of(index["manifests"][size_t{0}]))["config"]);
     ASSIGN_OR_RETURN(const std::string text, disk_.ReadFile(path));
+    // A failed write must leave nothing among the finished blobs.
+    const std::string unfinished = spec.layout_directory + "/config";
     // Of a repeated key, the last value counts.
-    return disk_.WriteFileDurably(
-        path, absl::StrCat(text.substr(0, text.rfind("}}")), ",",
-                           settings->second, "}}"));
+    RETURN_IF_ERROR(disk_.WriteFileDurably(
+        unfinished, absl::StrCat(text.substr(0, text.rfind("}}")), ",",
+                                 settings->second, "}}")));
+    return disk_.Rename(unfinished, path);
   }
 
   const std::unique_ptr<io::Images> base_;

@@ -113,6 +113,7 @@ void GuardLowIndexes(User& u) {
   u.Refused("lower index", "PUT", app.Path(), app.ToJson());
   u.Checkpoint();
   if (u.Toss()) {
+    u.ConsentToKill(u.TaskAt(app, 3));
     u.Deploy(app, kForce);
     return SetHealthy(first, true);
   }

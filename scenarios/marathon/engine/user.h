@@ -85,6 +85,8 @@ class User : public sim::stack::Testbed {
   const Task& AnyTask(const App& app);
   const Task& TaskAt(const App& app, int index);
   void Crash(const Task& task);
+  // The next request forces that kill, which may break the upgrade strategy.
+  void ConsentToKill(const Task& task) { checks_.MayKill(task); }
 
   // Requests.
   Reply Ask(const std::string& method, const std::string& target,
