@@ -123,9 +123,10 @@ uint64_t WholeUpto(const log::ReplicaState& state) {
 
 // A replica that lags behind a truncation drops its entries before it fetches
 // the snapshot that replaces them. That snapshot precedes the truncation's own
-// entry, so it is whole in a replica that has every entry up to that one.
+// entry, so it is whole in a replica that has every entry up to that one. Only
+// the positions below `end` count.
 absl::Status CheckHasSnapshot(Storage& storage, const log::ReplicaState& state,
-                              absl::string_view remedy) {
+                              uint64_t end, absl::string_view remedy) {
   if (state.base == 0) return absl::OkStatus();
   uint64_t at = state.base;
   while (at < state.settled) {
@@ -135,7 +136,8 @@ absl::Status CheckHasSnapshot(Storage& storage, const log::ReplicaState& state,
     }
     at += read.entries.size() + (read.damaged ? 1 : 0);
   }
-  for (; state.slots.contains(at) && state.slots.at(at).entry; ++at) {
+  for (; at < end && state.slots.contains(at) && state.slots.at(at).entry;
+       ++at) {
     if (log::FreesSpace(*state.slots.at(at).entry)) return absl::OkStatus();
   }
   return absl::DataLossError(absl::StrCat(
@@ -542,7 +544,7 @@ absl::StatusOr<BackedUp> Backup(io::Disk& disk, const std::string& directory,
         "the record of position ", state.holes.begin()->first,
         " is damaged; start the replica, let it repair itself, and try again"));
   }
-  RETURN_IF_ERROR(CheckHasSnapshot(*storage, state,
+  RETURN_IF_ERROR(CheckHasSnapshot(*storage, state, WholeUpto(state),
                                    "start it, let it catch up, and try again"));
   BackedUp backed_up;
   log::BackupHeader& header = backed_up.header;
@@ -595,8 +597,9 @@ absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory,
         absl::StrCat("the record of position ", state.holes.begin()->first,
                      " is damaged: use another survivor, or restore a backup"));
   }
-  RETURN_IF_ERROR(CheckHasSnapshot(
-      *storage, state, "use another survivor, or restore a backup"));
+  RETURN_IF_ERROR(
+      CheckHasSnapshot(*storage, state, std::numeric_limits<uint64_t>::max(),
+                       "use another survivor, or restore a backup"));
   const bool interrupted = unfinished.has_vouched();
   Forced forced;
   forced.member_id = identity.member_id();

@@ -200,12 +200,13 @@ class OfflineTools {
     }
   }
 
-  // A truncated replica has its snapshot if it has the truncation's entry.
-  bool LacksData() const {
+  // A truncated replica has its snapshot if it has the truncation's entry below
+  // `end`.
+  bool LacksData(uint64_t end) const {
     return Count("damaged") > 0 ||
            (model_.base.acknowledged > 0 &&
-            std::ranges::none_of(Unbroken(), [](const auto& it) {
-              return it.second->type() == log::TRUNCATE;
+            std::ranges::none_of(Unbroken(), [end](const auto& it) {
+              return it.first < end && it.second->type() == log::TRUNCATE;
             }));
   }
 
@@ -213,7 +214,7 @@ class OfflineTools {
     const auto force = [this] {
       return log_tool::Force(disk_.io(), options_.directory, floor_);
     };
-    if (LacksData()) {
+    if (LacksData(kNoEnd)) {
       Expect(force().status(), Code::kDataLoss, "forcing a partial replica");
       return;
     }
@@ -243,7 +244,7 @@ class OfflineTools {
                               kOfflineBackupFile);
     };
     const auto backup = back_up();
-    const Code code = LacksData() ? Code::kDataLoss : Code::kOk;
+    const Code code = LacksData(model_.settled) ? Code::kDataLoss : Code::kOk;
     if (!Expect(backup.status(), code, "a backup") || !backup.ok()) return;
     const Listing all = Expected(0, kNoEnd);
     Require(backup->header.generation() == old_.generation() &&
