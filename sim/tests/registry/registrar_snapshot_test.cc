@@ -8,11 +8,13 @@
 #include <iterator>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/coordination/registry/registrar.h"
+#include "core/master/auth/registry_tokens.h"
 #include "sim/tests/registry/registrars.h"
 
 namespace quorate::registry {
@@ -229,6 +231,31 @@ TEST_F(SnapshotTest, AfterABaseTheOldStateStaysUntilOneIsWhole) {
   EXPECT_EQ(IdsOf(0), "x y ");
   Commit(0, 23, AdmitAgent("b"));
   EXPECT_EQ(IdsOf(0), "b x y ");
+}
+
+// The old state may hold a token that a truncated entry revoked.
+TEST_F(SnapshotTest, AStandbyStopsCheckingTokensWhileItAwaitsOne) {
+  Unwatch(1);
+  ASSERT_TRUE(Recover(0).ok());
+  master::LeadershipState leadership;
+  leadership.log_leader_id = "master0";
+  leadership.leader.emplace().set_id("master0");
+  std::optional<master::RegistryTokens> tokens;
+  RunOn(1, [&](Registrar& registrar) {
+    tokens.emplace(member(1).clock, registrar, leadership).Start();
+  });
+  const auto status_after_a_lease = [&] {
+    world_.RunFor(auth::kTokenLease);
+    absl::Status status;
+    RunOn(1, [&](Registrar&) { status = tokens->Find("id").status(); });
+    return status.code();
+  };
+  EXPECT_EQ(status_after_a_lease(), absl::StatusCode::kOk);
+  RunOn(1, [](Registrar& registrar) { registrar.OnBase(20); });
+  EXPECT_EQ(status_after_a_lease(), absl::StatusCode::kUnavailable);
+  Commit(1, 20, member(0).registrar().state().ToParts(1 << 20).at(0));
+  EXPECT_EQ(status_after_a_lease(), absl::StatusCode::kOk);
+  RunOn(1, [&](Registrar&) { tokens.reset(); });
 }
 
 TEST_F(SnapshotTest, OperationsEndOneThatIsIncomplete) {

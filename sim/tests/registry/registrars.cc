@@ -101,7 +101,8 @@ void Observer::OnLearned(uint64_t position, const std::string& bytes) {
 
 Member::Member(io::Environment& environment, int host,
                const Registrar::Options& options, log::LogOptions log)
-    : registrar_(environment, options, std::move(log),
+    : clock(environment.clock()),
+      registrar_(environment, options, std::move(log),
                  [this](const absl::Status& reason) { lost = reason; }) {
   port_ = wire::OpenPort(
               environment.clock(), environment.network(), AddressOf(host),

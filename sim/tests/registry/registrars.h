@@ -96,6 +96,7 @@ class Member final : public sim::Program {
          const Registrar::Options& options, log::LogOptions log);
 
   Registrar& registrar() { return registrar_; }
+  io::Clock& clock;
   absl::Status lost;
 
  private:
