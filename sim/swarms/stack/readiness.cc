@@ -80,12 +80,12 @@ class Readiness final : public AdminFeature {
     const Exit exit = Mesos("deploy --force /warming.json");
     if (!is_broken) {
       // Instances on a silent host may still run, so they count toward the
-      // capacity.
-      const bool is_full =
+      // capacity, and their stop is not confirmed.
+      const bool is_held =
           absl::StrContains(exit.message, "on a silent host") &&
           !stack_.outages.IsClear(Path().Agents(), began);
       ExpectSuccess(exit,
-                    path().Unless(is_full, "a silent host holds the capacity"));
+                    path().Unless(is_held, "a silent host has an instance"));
       if (exit.status.ok()) working_ = revision;
     } else if (exit.status.ok()) {
       Fail("a release that is never ready has succeeded");

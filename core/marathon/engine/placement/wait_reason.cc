@@ -249,6 +249,22 @@ const char* DoubtAbout(const InstanceSet& instances) {
   return "being reconciled";
 }
 
+// A silent host cannot confirm a stop, so that wait is the long one.
+std::string StopReason(const State& state, const InstanceSet& instances) {
+  int silent = 0;
+  for (const Config config : {Config::kCurrent, Config::kOutdated}) {
+    for (const Instance* each :
+         instances.bucket(config, Availability::kStopping)) {
+      silent +=
+          each->unanswered_probes > 0 || state.agents.IsSilent(each->agent->id);
+    }
+  }
+  return silent > 0
+             ? StrCat(InstancesAre(silent), " due to stop on a silent host")
+             : StrCat(InstancesAre(instances.Count(Availability::kStopping)),
+                      " stopping");
+}
+
 // Empty unless the only writer of a shared path is on a silent host.
 std::string SharedPathReason(const Workload& workload) {
   if (workload.instances.all().empty()) return "";
@@ -393,9 +409,8 @@ std::string ExplainWait(const State& state, const Workload& workload,
   }
   if (const int count = instances.Count(Availability::kLeaving))
     parts.push_back(StrCat(InstancesAre(count), " due to move"));
-  if (const int count = instances.Count(Availability::kStopping)) {
-    parts.push_back(StrCat(InstancesAre(count), " stopping"));
-  }
+  if (instances.Count(Availability::kStopping) > 0)
+    parts.push_back(StopReason(state, instances));
   if (parts.empty()) parts = CapacityReasons(workload);
   const auto& failure = workload.last_failure;
   // The removal of a host explains no wait.
