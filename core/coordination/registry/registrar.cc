@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/log/node/write_room.h"
+#include "core/protocol/client/causes.h"
 
 namespace quorate::registry {
 namespace {
@@ -137,7 +138,8 @@ absl::Status Registrar::CheckRoom(size_t bytes) const {
       (room.kind == Kind::kReserve &&
        queued_bytes_ + bytes <= max_bytes_on_reserve_))
     return absl::OkStatus();
-  return absl::ResourceExhaustedError(DescribeFullDisks(room));
+  return client::Because("full-disk",
+                         absl::ResourceExhaustedError(DescribeFullDisks(room)));
 }
 
 bool Registrar::DependsOnFullDisks() const {
