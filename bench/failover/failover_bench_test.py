@@ -3,11 +3,13 @@ import contextlib
 import io
 import json
 import pathlib
+import signal
 import tempfile
 import unittest
 
 from bench.failover import failover_bench
 from bench.failover import masters
+from bench.log import systems
 
 
 class FailoverBenchTest(unittest.TestCase):
@@ -24,6 +26,24 @@ class FailoverBenchTest(unittest.TestCase):
             failover_bench.memory_per_agent({2: 5000, 102: 6000, 1002: 9000}),
             {102: 10, 1002: 4})
         self.assertEqual(failover_bench.memory_per_agent({5: 5000}), {})
+
+    def test_a_leader_that_stalled_still_counts_toward_the_quorum(self):
+        programs = pathlib.Path.cwd() / "prod"
+        cluster = masters.Masters(
+            masters.Tools(programs / "mesos-master", programs / "e2e/agents"),
+            self.enterContext(tempfile.TemporaryDirectory()))
+        self.addCleanup(cluster.stop)
+        cluster.start(agents=1, tasks=1, backoff="1ms")
+        stalled = cluster.leader()
+        cluster.masters[stalled].signal(signal.SIGSTOP)
+
+        def has_successor():
+            return cluster.leader() not in (None, stalled)
+
+        systems.await_true("another leader", has_successor, cluster.masters)
+        cluster.masters[stalled].signal(signal.SIGCONT)
+        systems.await_true("one leader", has_successor, cluster.masters)
+        self.assertGreater(cluster.fail_over().answer, 0)
 
     def test_a_leader_is_killed_and_all_come_back(self):
         folder = tempfile.mkdtemp()

@@ -97,6 +97,8 @@ class Masters:
                 "--hostname=" + HOST, "--quorum=%d" % (MASTERS // 2 + 1),
                 ("--zk=" if self.url.startswith("zk:") else "--masters=")
                 + self.url,
+                # No supervisor restarts a leader that a stall has deposed.
+                "--on_lost_leadership=standby",
                 "--work_dir=%s" % (process.folder / "work")]))
         await_true("a leader", lambda: self.leader() is not None, self.masters)
         for first in range(0, agents, CROWD):
@@ -160,7 +162,10 @@ class Masters:
         for probe in probes:
             probe.join()
         if not answered:
-            raise results.BenchError("no master answers after the leader's end")
+            raise results.BenchError(
+                "no master answers after the leader's end:\n" + "\n".join(
+                    f"{each.name}:\n{each.log_tail()}"
+                    for each in self.masters))
         await_true("the agents to come back",
                    lambda: agents <= set(self._registered(killed)),
                    self.crowds, AGENTS_SECONDS, poll=0.1)
