@@ -32,7 +32,8 @@ constexpr const char* kShownRoutes[] = {
 bool IsMeasured(absl::string_view key) {
   return key == "lastFailure" || key == "consecutiveFailures" ||
          key == "readinessCheckResults" || key == "measuring" ||
-         key == "usedBytes" || key == "ageSeconds" || key == "cursor";
+         key == "usedBytes" || key == "ageSeconds" || key == "cursor" ||
+         key == "failureHostSilent";
 }
 
 void Flatten(const json::Value& value, const std::string& path,
