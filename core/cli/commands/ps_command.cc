@@ -208,8 +208,9 @@ void ShowContainers(Session& session) {
     session.Because({client::kNotFoundCode})
         .Fail(Printable(absl::StrCat("no project or service is named '",
                                      words[0], "'; 'mesos ps /' lists all")));
-  session.Show(json::Value(json::Value::Object{{"apps", json::Value(shown)}}),
-               table.Lines());
+  json::Value::Object document;
+  document.emplace("apps", std::move(shown));
+  session.Show(json::Value(std::move(document)), table.Lines());
 }
 
 }  // namespace quorate::cli::commands

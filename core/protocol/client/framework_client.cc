@@ -219,9 +219,10 @@ void FrameworkClient::Send(http::Request request, Channel::Retry retry,
       [this, as_text, done = std::move(done)](
           const Origin& from, const absl::StatusOr<http::Response>& response) {
         if (response.ok()) warnings_ = WarningsOf(*response);
-        const absl::StatusOr<json::Value> result =
+        absl::StatusOr<json::Value> result =
             Interpret(service_, from, response, as_text);
-        result.ok() ? done(result) : done(WithCause(result.status(), response));
+        if (!result.ok()) result = WithCause(result.status(), response);
+        done(std::move(result));
       });
 }
 

@@ -27,7 +27,7 @@ inline constexpr Service kChronos = {"Chronos", 4400};
 
 class FrameworkClient {
  public:
-  using Done = std::function<void(const absl::StatusOr<json::Value>&)>;
+  using Done = std::function<void(absl::StatusOr<json::Value>)>;
 
   // `servers` is not empty. `timeout` applies to each attempt.
   // `authorization` is the value of that header, or empty.
